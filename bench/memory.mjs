@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { parse } from 'yaml';
-import { openConnection } from './support/raw-client.mjs';
 import { row } from './support/measures.mjs';
+import { openConnection } from './support/raw-client.mjs';
 
 const CLIENTS = 32;
 const UPDATES = 1_500;

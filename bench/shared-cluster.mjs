@@ -10,11 +10,11 @@ import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { buildsToMeasure } from './support/against.mjs';
-import { applicationPod, databaseSpec } from './support/shared-cluster-pods.mjs';
 import { cpuSeconds, median, row, stop } from './support/measures.mjs';
 import { playNodes } from './support/played-nodes.mjs';
 import { watchSets } from './support/played-sets.mjs';
 import { until } from './support/real-api-server.mjs';
+import { applicationPod, databaseSpec } from './support/shared-cluster-pods.mjs';
 import { withCluster } from './support/shared-cluster-setup.mjs';
 import { setOf } from './support/stateful-set.mjs';
 

@@ -1,8 +1,8 @@
 // Runs a PostgreSQL cluster as a StatefulSet on an embedded cluster, end to end. Each result is
 // checked before it is printed, and the first failure ends the demo with exit code 1.
 import { randomUUID } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { Resolver } from 'node:dns/promises';
+import { existsSync } from 'node:fs';
 import pc from 'picocolors';
 import {
   configMaps,

@@ -1,10 +1,16 @@
 // The operators that come with Ordinal. The build bundles this file with the built package.
-import { createClient, createHttpTransport, createOperator, systemClock } from 'ordinalset';
-import type { HttpConnection, Logger } from 'ordinalset';
+import {
+  createClient,
+  createHttpTransport,
+  createOperator,
+  systemClock,
+  type HttpConnection,
+  type Logger,
+} from 'ordinalset';
 import { cassandraOperator, cassandraOperatorWith } from './cassandra/cassandra-operator.ts';
 import { forecastObjects as foreseeCassandra } from './cassandra/foresee.ts';
-import { mongodbOperator, mongodbOperatorWith } from './mongodb/mongodb-operator.ts';
 import { forecastObjects as foreseeMongoDB } from './mongodb/foresee.ts';
+import { mongodbOperator, mongodbOperatorWith } from './mongodb/mongodb-operator.ts';
 
 export { createOperator, openCluster } from 'ordinalset';
 

@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { startControlPlane } from '../dist/testing.js';
 import { startBrowser, startPage } from '../bench/support/open-page.mjs';
+import { startControlPlane } from '../dist/testing.js';
 
 const [folder] = process.argv.slice(2);
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));

@@ -1,5 +1,14 @@
 // `ordinalset/testing`: a whole control plane for tests, in memory, or with nodes that run pods.
 import { resolve } from 'node:path';
+import { kubeconfigText } from './cluster/apiserver/identity/kubeconfig-file.ts';
+import {
+  NODE_MONITOR_PERIODS,
+  type NodeMonitorPeriods,
+} from './cluster/controllers/nodelifecycle/nodelifecycle-controller.ts';
+import { selectControllers } from './cluster/embedded/controller-names.ts';
+import { startEmbedded } from './cluster/embedded/embedded.ts';
+import { nodelessOptions } from './cluster/embedded/without-nodes.ts';
+import { createMemoryStore } from './cluster/storage/memory-store.ts';
 import type { CustomObject, DefinedKind } from './core/api/custom/define-custom-kind.ts';
 import { DEFAULT_VERSION, type EmulatedVersion } from './core/api/emulated-version.ts';
 import type { KubernetesObject } from './core/api/meta/object.ts';
@@ -7,21 +16,12 @@ import { selectedBreakages, type BreakageFlags } from './core/api/ordinal/breaka
 import { systemClock, keepAlive } from './core/base/clock.ts';
 import { silentLogger, type Logger } from './core/base/logger.ts';
 import { systemRandom } from './core/base/random.ts';
-import { kubeconfigText } from './cluster/apiserver/identity/kubeconfig-file.ts';
 import type { Client } from './core/client/client.ts';
-import type { NamedClient } from './core/client/named-client.ts';
 import type { HttpConnection } from './core/client/connection/http-transport.ts';
-import { selectControllers } from './cluster/embedded/controller-names.ts';
-import type { AwaitedObject } from './tools/explain/wait-for.ts';
-import {
-  NODE_MONITOR_PERIODS,
-  type NodeMonitorPeriods,
-} from './cluster/controllers/nodelifecycle/nodelifecycle-controller.ts';
-import { startEmbedded } from './cluster/embedded/embedded.ts';
-import { nodelessOptions } from './cluster/embedded/without-nodes.ts';
+import type { NamedClient } from './core/client/named-client.ts';
 import type { OperatorDefinition } from './operator/framework/define-operator.ts';
 import type { StartedOperator, TrialOptions } from './operator/framework/harness/start-operator.ts';
-import { createMemoryStore } from './cluster/storage/memory-store.ts';
+import type { AwaitedObject } from './tools/explain/wait-for.ts';
 
 export type { StartedOperator, TrialOptions };
 

@@ -2,9 +2,22 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { median, row } from './measures.mjs';
-import { apply, bucketTraffic, home, kubectl, locationOf, measured } from './restic-stage.mjs';
-import { ordinal, resticPod, SECURE, SECURE_POD, startMinio } from './restic-stage.mjs';
-import { storedBytes, withDowntime, withPeak } from './restic-stage.mjs';
+import {
+  apply,
+  bucketTraffic,
+  home,
+  kubectl,
+  locationOf,
+  measured,
+  ordinal,
+  resticPod,
+  SECURE,
+  SECURE_POD,
+  startMinio,
+  storedBytes,
+  withDowntime,
+  withPeak,
+} from './restic-stage.mjs';
 
 const IN_POSTGRESQL =
   'PATH=$PATH:$(echo /usr/lib/postgresql/*/bin); export PGHOST=/tmp PGDATA=/data/pg PGDATABASE=postgres';

@@ -3,8 +3,17 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { median, row } from './measures.mjs';
-import { apply, home, kubectl, locationOf, measured, ordinal } from './restic-stage.mjs';
-import { SECURE, SECURE_POD, startMinio } from './restic-stage.mjs';
+import {
+  apply,
+  home,
+  kubectl,
+  locationOf,
+  measured,
+  ordinal,
+  SECURE,
+  SECURE_POD,
+  startMinio,
+} from './restic-stage.mjs';
 
 const FEW = 3;
 const MANY = 30;

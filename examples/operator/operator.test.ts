@@ -2,8 +2,13 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { isConditionTrue, pods, statefulSets } from 'ordinalset';
-import { startControlPlane, startOperator, waitFor } from 'ordinalset/testing';
-import type { ControlPlane, ControlPlaneOptions } from 'ordinalset/testing';
+import {
+  startControlPlane,
+  startOperator,
+  waitFor,
+  type ControlPlane,
+  type ControlPlaneOptions,
+} from 'ordinalset/testing';
 import { redises, redisOperator } from './operator.ts';
 
 const name = { name: 'cache', namespace: 'default' };

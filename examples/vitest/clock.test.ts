@@ -1,7 +1,7 @@
 // Fake timers control the clock of the whole control plane, so a nightly job runs in a second.
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { cronJobs, jobs } from 'ordinalset';
 import { startControlPlane, type ControlPlane } from 'ordinalset/testing';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 const namespace = 'default';
 let plane: ControlPlane;

@@ -1,8 +1,8 @@
 // Tests an operator with vitest and `ordinalset/testing`. Each file has its own control plane, and
 // each test has its own namespace.
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { configMaps, namespaces } from 'ordinalset';
 import { startControlPlane, type ControlPlane } from 'ordinalset/testing';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 
 let plane: ControlPlane;
 let namespace: string;

@@ -1,12 +1,19 @@
 // Carries out the actions of a plan.
 import { connect } from 'node:tls';
-import { BlockedError, connectToPod, ignoring, isNotFound, needsAction } from 'ordinalset';
-import { deleteClaim, pods } from 'ordinalset';
+import {
+  BlockedError,
+  connectToPod,
+  deleteClaim,
+  ignoring,
+  isNotFound,
+  needsAction,
+  pods,
+} from 'ordinalset';
 import { isLoginRefused, logIn, quoteCqlString, type Login } from './cql.ts';
 import type { Credentials } from './credentials.ts';
-import type { NodeAction, ObservedRing } from './observed-ring.ts';
 import { childName, CQL_PORT, namespaceOf, podName } from './names.ts';
 import { inPodOf, runScript, type CassandraContext } from './observe.ts';
+import type { NodeAction, ObservedRing } from './observed-ring.ts';
 
 export interface ActionContext extends CassandraContext {
   readonly credentials: Credentials;

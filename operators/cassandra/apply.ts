@@ -1,14 +1,15 @@
 // Creates and updates the Kubernetes objects that a Cassandra owns.
 import {
+  chooseUserIds,
   ordinalSets,
   podDisruptionBudgets,
   refuseForeign,
-  chooseUserIds,
+  services,
   userIdsOf,
+  variantToKeep,
   withUserIds,
+  type OrdinalSet,
 } from 'ordinalset';
-import { services, variantToKeep, type OrdinalSet } from 'ordinalset';
-import type { ObservedRing } from './observed-ring.ts';
 import { decommissionTask } from './leaving.ts';
 import { childName, labelsOf, nameOf, namespaceOf } from './names.ts';
 import {
@@ -18,6 +19,7 @@ import {
   CLOSED_UNTIL_SECURED_LABEL,
 } from './objects.ts';
 import type { CassandraContext } from './observe.ts';
+import type { ObservedRing } from './observed-ring.ts';
 import { LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 
 export function rackSet({ cassandra, cached }: CassandraContext, rack: string) {

@@ -1,6 +1,13 @@
 // The custom resource `Cassandra`, which describes one datacenter.
-import { defineCustomKind, field, pendingConditions, stopFields, tlsField } from 'ordinalset';
-import type { ObjectOf, ResourceRequirements } from 'ordinalset';
+import {
+  defineCustomKind,
+  field,
+  pendingConditions,
+  stopFields,
+  tlsField,
+  type ObjectOf,
+  type ResourceRequirements,
+} from 'ordinalset';
 
 /** Racks are part of pod names. */
 const SHORT_NAME = { pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', maxLength: 20 };

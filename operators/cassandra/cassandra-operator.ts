@@ -1,33 +1,51 @@
 // The Cassandra operator. Each reconciliation observes the nodes, plans one step, carries it out
 // and reports the result in the status.
-import { BlockedError, controllerFor, defineOperator, isConflict, isTerminating } from 'ordinalset';
 import {
+  BlockedError,
   certificateRights,
+  configMaps,
+  controllerFor,
+  defineOperator,
+  isConflict,
   isControlledBy,
-  stopOrStartSets,
-  storedData,
+  isTerminating,
+  lastRestoreOf,
   may,
   nameConflict,
   needsAction,
+  ordinalSets,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  services,
+  stopOrStartSets,
+  storedData,
+  waitForRestore,
   watching,
+  type KubernetesObject,
+  type OrdinalSet,
+  type Waiting,
 } from 'ordinalset';
-import { configMaps, ordinalSets, persistentVolumeClaims, podDisruptionBudgets } from 'ordinalset';
-import { lastRestoreOf, pods, services, waitForRestore } from 'ordinalset';
-import type { KubernetesObject, OrdinalSet, Waiting } from 'ordinalset';
 import { runAction, type ActionContext } from './actions.ts';
 import { applyObjects, assertNoNameConflicts, rackSet } from './apply.ts';
 import { cassandras } from './cassandra-kind.ts';
-import { appliedLogin, retentionOptions, superuserLogin } from './credentials.ts';
 import { syncCertificates } from './certificates.ts';
+import { appliedLogin, retentionOptions, superuserLogin } from './credentials.ts';
 import { newPlanDraft, waitUntilUp } from './draft.ts';
-import type { ObservedRing, RingPlan } from './observed-ring.ts';
 import { gaugesOf } from './gauges.ts';
 import { ledgerWithReports } from './joining.ts';
 import { resetLedgerAfterRestore, type RingLedger } from './ledger.ts';
 import { childName, OWNER_LABEL } from './names.ts';
 import { ringConfigMapData } from './objects.ts';
-import { hasVolume, podsAndClaims, readLedger, readReports, runScript } from './observe.ts';
-import type { CassandraContext } from './observe.ts';
+import {
+  hasVolume,
+  podsAndClaims,
+  readLedger,
+  readReports,
+  runScript,
+  type CassandraContext,
+} from './observe.ts';
+import type { ObservedRing, RingPlan } from './observed-ring.ts';
 import { plan } from './plan.ts';
 import { buildStatus, type ReconcileOutcome } from './status.ts';
 import { specError } from './validate.ts';

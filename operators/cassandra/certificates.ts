@@ -8,14 +8,16 @@ import {
   publishAuthorities,
   secrets,
   storedData,
+  type Certificates,
+  type Pod,
+  type Waiting,
 } from 'ordinalset';
-import type { Certificates, Pod, Waiting } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { retentionOptions } from './credentials.ts';
-import type { ObservedRing } from './observed-ring.ts';
 import { childName, nodesInJoinOrder, nameOf, namespaceOf, podName } from './names.ts';
 import { FILES_DIR } from './node-script.ts';
 import { runScript, type CassandraContext } from './observe.ts';
+import type { ObservedRing } from './observed-ring.ts';
 
 /**
  * How many nodes the certificate lists by name, because Java limits a TLS handshake to 32 KiB.

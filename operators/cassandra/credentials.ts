@@ -1,8 +1,15 @@
 // The Secrets with the superuser's password. They are kept or deleted together with the volumes,
 // and are never generated again while something depends on the old values.
 import { randomBytes } from 'node:crypto';
-import { BlockedError, storedData, nameConflict, needsAction, trimCommand } from 'ordinalset';
-import { secrets, type StoredDataOptions } from 'ordinalset';
+import {
+  BlockedError,
+  nameConflict,
+  needsAction,
+  secrets,
+  storedData,
+  trimCommand,
+  type StoredDataOptions,
+} from 'ordinalset';
 import type { Login } from './cql.ts';
 import { childName, labelsOf, namespaceOf, purgeCommand } from './names.ts';
 import { FILES_DIR } from './node-script.ts';

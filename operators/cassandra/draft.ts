@@ -1,10 +1,10 @@
 // A plan in progress. The steps of the planner read the facts through it, change its copy of the
 // ledger and add actions. A step returns what it waits for, or undefined to let the next one run.
 import { isPodReady, needsAction, partialRestoreAdvice, podProblem } from 'ordinalset';
-import type { NodeAction, ObservedRing, RingWait } from './observed-ring.ts';
 import { isForeignHostId, type RingLedger } from './ledger.ts';
 import { claimName, nodesInJoinOrder, namespaceOf, podName } from './names.ts';
 import { parseRing, type RingEntry } from './node-output.ts';
+import type { NodeAction, ObservedRing, RingWait } from './observed-ring.ts';
 
 export interface PlanDraft extends ObservedRing {
   readonly actions: NodeAction[];

@@ -1,10 +1,18 @@
 // The steps that add a node to the ring or replace one. Only one node joins at a time.
 import { isTerminating, needsAction } from 'ordinalset';
-import { queryOtherNode, foreignVolumeWait, isUp, otherNodes, ringEntry } from './draft.ts';
-import { waitUntilNormal, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { ObservedRing, RingWait } from './observed-ring.ts';
+import {
+  foreignVolumeWait,
+  isUp,
+  otherNodes,
+  queryOtherNode,
+  ringEntry,
+  waitUntilNormal,
+  waitUntilUp,
+  type PlanDraft,
+} from './draft.ts';
 import { addMaintenanceTasks, awaitsHostId, type RingLedger } from './ledger.ts';
 import { podName, purgeCommand, seedList } from './names.ts';
+import type { ObservedRing, RingWait } from './observed-ring.ts';
 
 const MAX_SEEDS = 3;
 

@@ -1,11 +1,19 @@
 // The steps that take a node out of the ring. Only one node leaves at a time.
 import { needsAction } from 'ordinalset';
-import { queryOtherNode, hasForeignData, isUp, otherNodes, ringEntry } from './draft.ts';
-import { waitUntilNormal, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { ObservedRing, RingWait } from './observed-ring.ts';
+import {
+  hasForeignData,
+  isUp,
+  otherNodes,
+  queryOtherNode,
+  ringEntry,
+  waitUntilNormal,
+  waitUntilUp,
+  type PlanDraft,
+} from './draft.ts';
 import { addMaintenanceTasks } from './ledger.ts';
 import { podName, rackOf } from './names.ts';
 import { parseReplicationFactors } from './node-output.ts';
+import type { ObservedRing, RingWait } from './observed-ring.ts';
 
 const DECOMMISSION_TASK = 'leave';
 /**

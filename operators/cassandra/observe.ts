@@ -1,14 +1,31 @@
 // Collects the facts about a Cassandra from the caches, its ConfigMap and its pods.
-import { BlockedError, isPodReady, isTerminating, needsAction, outputInPod } from 'ordinalset';
-import { persistentVolumeClaims, pods, withCrashLogs } from 'ordinalset';
-import type { KubernetesObject, ReconcileContext } from 'ordinalset';
+import {
+  BlockedError,
+  isPodReady,
+  isTerminating,
+  needsAction,
+  outputInPod,
+  persistentVolumeClaims,
+  pods,
+  withCrashLogs,
+  type KubernetesObject,
+  type ReconcileContext,
+} from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
-import type { ObservedRing } from './observed-ring.ts';
 import { awaitsHostId, newLedger, type RingLedger } from './ledger.ts';
-import { claimName, nodesInJoinOrder, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
-import { purgeCommand, rackOf } from './names.ts';
+import {
+  claimName,
+  nameOf,
+  namespaceOf,
+  nodesInJoinOrder,
+  OWNER_LABEL,
+  podName,
+  purgeCommand,
+  rackOf,
+} from './names.ts';
 import { parseReport, type NodeReport } from './node-output.ts';
 import { SCRIPT_COMMAND } from './node-script.ts';
+import type { ObservedRing } from './observed-ring.ts';
 
 export interface CassandraContext extends ReconcileContext<Cassandra> {
   readonly cassandra: Cassandra;

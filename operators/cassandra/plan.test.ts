@@ -2,11 +2,11 @@
 import type { OrdinalSet, PersistentVolumeClaim, Pod, PodStatus } from 'ordinalset';
 import { describe, expect, test } from 'vitest';
 import { cassandras, type Cassandra } from './cassandra-kind.ts';
-import type { NodeAction, ObservedRing } from './observed-ring.ts';
 import { newLedger, type RingLedger } from './ledger.ts';
 import { parseReport } from './node-output.ts';
 import { ringConfigMapData } from './objects.ts';
 import { readLedger } from './observe.ts';
+import type { NodeAction, ObservedRing } from './observed-ring.ts';
 import { plan } from './plan.ts';
 
 const THREE = ['a-0', 'b-0', 'c-0'];

@@ -1,12 +1,16 @@
 // Decides what the operator does next and what the Cassandra waits for. It performs no I/O.
 import { findCondition, needsAction } from 'ordinalset';
 import { newPlanDraft, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { ObservedRing, RingPlan, RingWait } from './observed-ring.ts';
 import { addNode, discardReplacedVolumes, startEmptyNode, ledgerWithReports } from './joining.ts';
-import { beginDecommission, continueDecommission } from './leaving.ts';
-import { deleteVolumeOfLeftNode, withdrawUnjoinedNode } from './leaving.ts';
+import {
+  beginDecommission,
+  continueDecommission,
+  deleteVolumeOfLeftNode,
+  withdrawUnjoinedNode,
+} from './leaving.ts';
 import { runMaintenanceTasks, scheduleMaintenanceTasks } from './maintenance.ts';
 import { podName } from './names.ts';
+import type { ObservedRing, RingPlan, RingWait } from './observed-ring.ts';
 
 export function plan(facts: ObservedRing): RingPlan {
   const draft = newPlanDraft(facts, ledgerWithReports(facts));

@@ -1,6 +1,13 @@
 // The pod template of a rack.
-import { FIRST_VARIANT, memoryBytes, podSecurityContext } from 'ordinalset';
-import type { Container, EnvVar, PodTemplateSpec, Volume } from 'ordinalset';
+import {
+  FIRST_VARIANT,
+  memoryBytes,
+  podSecurityContext,
+  type Container,
+  type EnvVar,
+  type PodTemplateSpec,
+  type Volume,
+} from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { cassandraYaml } from './cassandra-yaml.ts';
 import { childName, clientTlsVolume, CQL_PORT, labelsOf, OWNER_LABEL } from './names.ts';

@@ -2,10 +2,10 @@
 import { updateConditions, waitsForUser, withKstatus, type Waiting } from 'ordinalset';
 import { type Cassandra } from './cassandra-kind.ts';
 import type { RingCertificates } from './certificates.ts';
-import type { ObservedRing, RingPlan } from './observed-ring.ts';
 import type { RingLedger } from './ledger.ts';
 import { podName } from './names.ts';
 import type { CassandraContext } from './observe.ts';
+import type { ObservedRing, RingPlan } from './observed-ring.ts';
 
 export interface ReconcileOutcome {
   /** Absent if the reconciliation ended before a plan was made. */

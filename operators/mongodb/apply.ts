@@ -1,26 +1,36 @@
 // Writes what was planned: to pods, PVCs, the Service, the OrdinalSet and the members.
 import {
+  chooseUserIds,
   isControlledBy,
   limitRanges,
   markPod,
   ordinalSets,
-  type OrdinalSet,
-  chooseUserIds,
+  persistentVolumeClaims,
+  resourceQuotas,
+  services,
   userIdsOf,
+  variantToKeep,
   withUserIds,
+  type OrdinalSet,
 } from 'ordinalset';
-import { persistentVolumeClaims, resourceQuotas, services, variantToKeep } from 'ordinalset';
+import { replicaSetIdIn } from './member-report.ts';
+import {
+  ACCEPTED_VERSION,
+  claimName,
+  FCV,
+  HEALTHY_READINESS_GATE,
+  namespaceOf,
+  ROLE_LABEL,
+  SUPPORTED_FCVS,
+} from './names.ts';
+import { buildService, buildMongodbSet } from './objects.ts';
+import type { MongoDBContext, MemberSessions } from './observe.ts';
 import {
   primaryOf,
   wasInitiated,
   type ObservedReplicaSet,
   type ReconcileStep,
 } from './observed-replica-set.ts';
-import { replicaSetIdIn } from './member-report.ts';
-import { ACCEPTED_VERSION, claimName, FCV, HEALTHY_READINESS_GATE, namespaceOf } from './names.ts';
-import { ROLE_LABEL, SUPPORTED_FCVS } from './names.ts';
-import { buildService, buildMongodbSet } from './objects.ts';
-import type { MongoDBContext, MemberSessions } from './observe.ts';
 import { isDownForPeers, isMemberReady, ordinalsToKeep } from './plan.ts';
 import type { PodStage } from './pod-stage.ts';
 import { latestVariantFor, podTemplatesOf } from './pod-template.ts';

@@ -6,11 +6,11 @@ import {
   type OrdinalSet,
   type Waiting,
 } from 'ordinalset';
-import { membersByLastWrite, primaryOf, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { opTimeSeconds } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { claimName, labelsOf, memberType, trailingOrdinalOf } from './names.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';
+import { membersByLastWrite, primaryOf, type ObservedReplicaSet } from './observed-replica-set.ts';
 
 const MAX_LAG_SECONDS = 30;
 

@@ -6,7 +6,6 @@ import {
   type Certificates,
   type Pod,
 } from 'ordinalset';
-import type { ObservedReplicaSet } from './observed-replica-set.ts';
 import {
   desiredOrdinals,
   hostOf,
@@ -14,9 +13,13 @@ import {
   memberTlsSecretName,
   nameOf,
   namespaceOf,
+  podName,
+  PORT,
+  TLS_DIR,
+  trailingOrdinalOf,
 } from './names.ts';
-import { trailingOrdinalOf, podName, PORT, TLS_DIR } from './names.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';
+import type { ObservedReplicaSet } from './observed-replica-set.ts';
 import { stageOf } from './pod-stage.ts';
 
 /** Returns undefined for a MongoDB without TLS. */

@@ -1,13 +1,25 @@
 // The Secrets with the keyfile and the users' passwords. Like the volumes, they have no owner, so
 // a MongoDB that is deleted and created again still accepts the same passwords.
 import { randomBytes } from 'node:crypto';
-import { BlockedError, storedData, needsAction, secrets, trimCommand } from 'ordinalset';
-import type { Waiting } from 'ordinalset';
-import type { ObservedReplicaSet } from './observed-replica-set.ts';
+import {
+  BlockedError,
+  needsAction,
+  secrets,
+  storedData,
+  trimCommand,
+  type Waiting,
+} from 'ordinalset';
 import type { MongoDB } from './mongodb-kind.ts';
-import { keyfileSecretName, labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
-import { userSecretName } from './names.ts';
+import {
+  keyfileSecretName,
+  labelsOf,
+  nameOf,
+  namespaceOf,
+  OWNER_LABEL,
+  userSecretName,
+} from './names.ts';
 import { isRunning, type MongoDBContext } from './observe.ts';
+import type { ObservedReplicaSet } from './observed-replica-set.ts';
 
 export function storedSecretData(mongodb: MongoDB, name: string, { client }: MongoDBContext) {
   const labels = labelsOf(mongodb);

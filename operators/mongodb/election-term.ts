@@ -1,9 +1,9 @@
 // A driver remembers the highest election term that it has seen, and refuses a primary with a lower
 // one for as long as it runs. A restore takes the term back with the data, so the operator records
 // it in the status and raises it again.
-import { primaryOf, type ObservedReplicaSet, type ReconcileStep } from './observed-replica-set.ts';
 import { NO_OP_TIME } from './member-report.ts';
 import { REPLICA_SET_NAME } from './names.ts';
+import { primaryOf, type ObservedReplicaSet, type ReconcileStep } from './observed-replica-set.ts';
 
 /**
  * Added to the recorded term after a restore. It covers the elections that the operator has missed,

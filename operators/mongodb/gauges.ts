@@ -1,8 +1,8 @@
 // The metrics of a MongoDB, from what a reconciliation has observed anyway.
 import { databaseGauges, type Condition } from 'ordinalset';
-import { primaryOf, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { isHealthy, opTimeSeconds } from './member-report.ts';
 import { desiredOrdinals, memberType, podName } from './names.ts';
+import { primaryOf, type ObservedReplicaSet } from './observed-replica-set.ts';
 import type { ReconcileOutcome } from './status.ts';
 
 export function gaugesOf(

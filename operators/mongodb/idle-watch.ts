@@ -2,11 +2,11 @@
 // polls the members over the connections of the last reconciliation, and never acts: any change or
 // doubt leads to a reconciliation, which reads everything again.
 import { ordinalSets, pods, secrets, services, type KubernetesObject } from 'ordinalset';
-import type { ObservedReplicaSet } from './observed-replica-set.ts';
 import { readReport, type MemberReport } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { keyfileSecretName, nameOf, namespaceOf, OWNER_LABEL, userSecretName } from './names.ts';
 import type { MemberSessions, MongoDBContext } from './observe.ts';
+import type { ObservedReplicaSet } from './observed-replica-set.ts';
 
 type Caches = Pick<MongoDBContext, 'cached'>;
 

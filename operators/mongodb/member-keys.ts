@@ -2,9 +2,9 @@
 // the new one. The user writes `NAME-keyfile`, and the members mount `NAME-member-keys`.
 import { BlockedError, nameConflict, needsAction, type Waiting } from 'ordinalset';
 import { keyfileOf, storedSecretData } from './credentials.ts';
-import type { ObservedReplicaSet } from './observed-replica-set.ts';
 import { keyfileSecretName, memberKeysSecretName } from './names.ts';
 import { isRunning, type MongoDBContext } from './observe.ts';
+import type { ObservedReplicaSet } from './observed-replica-set.ts';
 import { areAllPodsAtStage, stageOf } from './pod-stage.ts';
 
 export interface MemberKeys {

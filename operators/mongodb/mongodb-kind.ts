@@ -6,8 +6,9 @@ import {
   snapshotsField,
   stopFields,
   tlsField,
+  type ObjectOf,
+  type PodTemplateSpec,
 } from 'ordinalset';
-import type { ObjectOf, PodTemplateSpec } from 'ordinalset';
 
 const IMMUTABLE = [{ rule: 'self == oldSelf', message: "can't be changed" }];
 const SECONDS_PER_YEAR = 366 * 86_400;

@@ -1,48 +1,56 @@
 // The MongoDB operator. Each reconciliation observes the members, plans one step, carries it out
 // and reports the result in the status.
 import { setMaxListeners } from 'node:events';
-import { BlockedError, connectToPod, controllerFor, defineOperator, ignoring } from 'ordinalset';
 import {
+  BlockedError,
+  certificateRights,
+  connectToPod,
+  controllerFor,
+  defineOperator,
+  ignoring,
   isConditionTrue,
   isControlledBy,
-  stopOrStartSets,
   isNotFound,
   isTerminating,
-  may,
-  refuseForeign,
-  waitForRestore,
-  watching,
-} from 'ordinalset';
-import {
-  certificateRights,
   limitRanges,
+  may,
   ordinalSets,
   persistentVolumeClaims,
   pods,
+  refuseForeign,
+  resourceQuotas,
+  secrets,
+  services,
+  stopOrStartSets,
+  volumeSnapshots,
+  waitForRestore,
+  watching,
+  type JobTimes,
+  type KubernetesObject,
+  type OrdinalSet,
+  type ReconcileContext,
 } from 'ordinalset';
-import { resourceQuotas, secrets, services, volumeSnapshots } from 'ordinalset';
-import type { JobTimes, KubernetesObject, OrdinalSet, ReconcileContext } from 'ordinalset';
 import { applyObjects, annotateClaims, syncPodRolesAndReadiness, runAction } from './apply.ts';
 import { backUp, backUpStopped } from './backups.ts';
 import { syncCertificates } from './certificates.ts';
 import { disownSecrets } from './credentials.ts';
-import { primaryOf, type ReconcileStep } from './observed-replica-set.ts';
 import { gaugesOf } from './gauges.ts';
-import { keyWithoutWhitespace, syncMemberKeys } from './member-keys.ts';
-import { mongodbs, type MongoDB } from './mongodb-kind.ts';
-import { labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
-import { observeReplicaSet, podsOfSet, type MongoDBContext } from './observe.ts';
-import { plan } from './plan.ts';
-import { planTls } from './pod-stage.ts';
-import { buildStatus, type ReconcileOutcome } from './status.ts';
-import { syncUsers } from './users.ts';
-import { resetStatusAfterRestore } from './volumes.ts';
 import {
   areMembersUnchanged,
   cachedVersions,
   watchUserSecrets,
   type IdleWatch,
 } from './idle-watch.ts';
+import { keyWithoutWhitespace, syncMemberKeys } from './member-keys.ts';
+import { mongodbs, type MongoDB } from './mongodb-kind.ts';
+import { labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
+import { observeReplicaSet, podsOfSet, type MongoDBContext } from './observe.ts';
+import { primaryOf, type ReconcileStep } from './observed-replica-set.ts';
+import { plan } from './plan.ts';
+import { planTls } from './pod-stage.ts';
+import { buildStatus, type ReconcileOutcome } from './status.ts';
+import { syncUsers } from './users.ts';
+import { resetStatusAfterRestore } from './volumes.ts';
 
 /**
  * Default settings, which tests override. The operator polls at these intervals, because MongoDB

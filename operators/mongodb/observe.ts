@@ -1,9 +1,38 @@
 // Collects the facts about a MongoDB from the API server and from its members.
 import type { Duplex } from 'node:stream';
-import { ignoring, isControlledBy, isNotFound, isTerminating, podProblem } from 'ordinalset';
-import { persistentVolumeClaims, pods, volumeSnapshots } from 'ordinalset';
-import type { connectToPod, OrdinalSet, PersistentVolumeClaim } from 'ordinalset';
-import type { Pod, ReconcileContext } from 'ordinalset';
+import {
+  ignoring,
+  isControlledBy,
+  isNotFound,
+  isTerminating,
+  persistentVolumeClaims,
+  podProblem,
+  pods,
+  volumeSnapshots,
+  type connectToPod,
+  type OrdinalSet,
+  type PersistentVolumeClaim,
+  type Pod,
+  type ReconcileContext,
+} from 'ordinalset';
+import {
+  hasOplogEntry,
+  hasOplogMovedPast,
+  readReport,
+  type MemberReport,
+  type OpTime,
+} from './member-report.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import {
+  claimName,
+  desiredOrdinals,
+  nameOf,
+  namespaceOf,
+  OWNER_LABEL,
+  podName,
+  PORT,
+  trailingOrdinalOf,
+} from './names.ts';
 import {
   configuredOrdinals,
   primaryOf,
@@ -12,11 +41,6 @@ import {
   type OplogDivergence,
   type ObservedReplicaSet,
 } from './observed-replica-set.ts';
-import { hasOplogEntry, hasOplogMovedPast, readReport } from './member-report.ts';
-import type { MemberReport, OpTime } from './member-report.ts';
-import type { MongoDB } from './mongodb-kind.ts';
-import { claimName, desiredOrdinals, nameOf, namespaceOf, trailingOrdinalOf } from './names.ts';
-import { OWNER_LABEL, podName, PORT } from './names.ts';
 import { stageOf, usesTls } from './pod-stage.ts';
 import { errorCode, logIn, wrapInTls, type RunCommand } from './session.ts';
 import { identifyMembers } from './volumes.ts';

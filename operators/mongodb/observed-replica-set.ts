@@ -1,6 +1,11 @@
 // What the planner knows about a MongoDB, and the simple questions that it asks about that.
-import { podProblem } from 'ordinalset';
-import type { OrdinalSet, PersistentVolumeClaim, Pod, Waiting } from 'ordinalset';
+import {
+  podProblem,
+  type OrdinalSet,
+  type PersistentVolumeClaim,
+  type Pod,
+  type Waiting,
+} from 'ordinalset';
 import type { Document } from './bson.ts';
 import { compareOpTimes, type MemberReport, type OpTime } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';

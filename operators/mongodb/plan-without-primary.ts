@@ -1,5 +1,16 @@
 // Plans for a replica set that has no primary: it is new, restored, electing or without a majority.
 import { needsAction } from 'ordinalset';
+import type { ReplicaSetConfig } from './member-report.ts';
+import { newMember } from './membership.ts';
+import {
+  desiredOrdinals,
+  hostOf,
+  nameOf,
+  namespaceOf,
+  ordinalOfHost,
+  podName,
+  REPLICA_SET_NAME,
+} from './names.ts';
 import {
   membersByLastWrite,
   describeProblems,
@@ -7,10 +18,6 @@ import {
   type ObservedReplicaSet,
   type ReconcileStep,
 } from './observed-replica-set.ts';
-import type { ReplicaSetConfig } from './member-report.ts';
-import { newMember } from './membership.ts';
-import { desiredOrdinals, hostOf, nameOf, namespaceOf, ordinalOfHost } from './names.ts';
-import { podName, REPLICA_SET_NAME } from './names.ts';
 import { foreignVolumes } from './volumes.ts';
 
 /** With this annotation the user allows a forced reconfiguration, which can lose writes. */

@@ -1,16 +1,15 @@
 // The planner's decisions for situations that are described in a few lines.
-import { systemClock } from 'ordinalset';
-import type { OrdinalSet, PersistentVolumeClaim, Pod } from 'ordinalset';
+import { systemClock, type OrdinalSet, type PersistentVolumeClaim, type Pod } from 'ordinalset';
 import { describe, expect, test } from 'vitest';
 import { backupSource } from './backups.ts';
 import { OpaqueBsonValue, timestamp, type Document } from './bson.ts';
 import { highestTerm } from './election-term.ts';
-import { startingOrdinals, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { hasOplogMovedPast, readReport, type MemberReport } from './member-report.ts';
 import { newMember } from './membership.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
 import { HEALTHY_READINESS_GATE, hostOf, OWNER_LABEL } from './names.ts';
 import { divergenceOf } from './observe.ts';
+import { startingOrdinals, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { isDownForPeers, isMemberReady, ordinalsToKeep, plan } from './plan.ts';
 import type { RunCommand } from './session.ts';
 import { resetStatusAfterRestore, blockedOrdinals, identifyMembers } from './volumes.ts';

@@ -1,13 +1,6 @@
 // Decides which members run and what the operator does next. It performs no I/O.
 import { findCondition, isPodUpToDate, needsAction, ordinalsOf } from 'ordinalset';
 import { raiseTerm } from './election-term.ts';
-import {
-  configuredOrdinals,
-  describeProblems,
-  failingOrdinals,
-  primaryOf,
-} from './observed-replica-set.ts';
-import type { ObservedReplicaSet, Primary, ReconcileStep } from './observed-replica-set.ts';
 import { hasRecentHeartbeatFrom, isHealthy, type MemberReport } from './member-report.ts';
 import { nextMembershipChange, type MembershipChange } from './membership.ts';
 import {
@@ -17,6 +10,15 @@ import {
   keyfileSecretName,
   podName,
 } from './names.ts';
+import {
+  configuredOrdinals,
+  describeProblems,
+  failingOrdinals,
+  primaryOf,
+  type ObservedReplicaSet,
+  type Primary,
+  type ReconcileStep,
+} from './observed-replica-set.ts';
 import { planWithoutPrimary } from './plan-without-primary.ts';
 import { incompatibleVersion, planFcv } from './versions.ts';
 import { discardCommand, foreignVolumes, replicaSetConflict, restoreObstacle } from './volumes.ts';

@@ -1,10 +1,16 @@
 // Turning TLS on or off and changing the keyfile take several rolling updates, because restarted
 // members must still be able to talk to the members that have not restarted yet. Annotations record
 // which stage each pod has reached.
-import { isPodReady, ordinalsOf, podProblem } from 'ordinalset';
-import type { Certificates, ObjectMeta, Waiting } from 'ordinalset';
-import type { ObservedReplicaSet } from './observed-replica-set.ts';
+import {
+  isPodReady,
+  ordinalsOf,
+  podProblem,
+  type Certificates,
+  type ObjectMeta,
+  type Waiting,
+} from 'ordinalset';
 import type { MongoDB } from './mongodb-kind.ts';
+import type { ObservedReplicaSet } from './observed-replica-set.ts';
 
 const TLS_MODE = 'databases.ordinal.dev/tls-mode';
 const KEYFILE_REVISION = 'databases.ordinal.dev/keyfile-revision';

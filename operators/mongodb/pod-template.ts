@@ -1,12 +1,24 @@
 // The pod template of the members.
-import { FIRST_VARIANT, memoryBytes, userIdsOf, podSecurityContext, withUserIds } from 'ordinalset';
-import type { Container, LimitRange, PodTemplateSpec } from 'ordinalset';
-import type { ResourceQuota, ResourceRequirements } from 'ordinalset';
-import type { MongoDB } from './mongodb-kind.ts';
-import { HEALTHY_READINESS_GATE, keyfileSecretName, labelsOf, PORT } from './names.ts';
 import {
+  FIRST_VARIANT,
+  memoryBytes,
+  podSecurityContext,
+  userIdsOf,
+  withUserIds,
+  type Container,
+  type LimitRange,
+  type PodTemplateSpec,
+  type ResourceQuota,
+  type ResourceRequirements,
+} from 'ordinalset';
+import type { MongoDB } from './mongodb-kind.ts';
+import {
+  HEALTHY_READINESS_GATE,
+  keyfileSecretName,
+  labelsOf,
   memberKeysSecretName,
   memberTlsSecretName,
+  PORT,
   REPLICA_SET_NAME,
   ROLE_LABEL,
   TLS_DIR,

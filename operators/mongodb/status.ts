@@ -1,7 +1,19 @@
 // Builds the status of a MongoDB from the outcome of a reconciliation.
-import { findCondition, isStalled, updateConditions, waitsForUser, withKstatus } from 'ordinalset';
-import type { Certificates, JobTimes, Waiting } from 'ordinalset';
+import {
+  findCondition,
+  isStalled,
+  updateConditions,
+  waitsForUser,
+  withKstatus,
+  type Certificates,
+  type JobTimes,
+  type Waiting,
+} from 'ordinalset';
 import { highestTerm } from './election-term.ts';
+import { isHealthy } from './member-report.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME, userSecretName } from './names.ts';
+import type { MemberSessions, MongoDBContext } from './observe.ts';
 import {
   primaryOf,
   wasInitiated,
@@ -9,10 +21,6 @@ import {
   type ObservedReplicaSet,
   type ReconcileStep,
 } from './observed-replica-set.ts';
-import { isHealthy } from './member-report.ts';
-import type { MongoDB } from './mongodb-kind.ts';
-import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME, userSecretName } from './names.ts';
-import type { MemberSessions, MongoDBContext } from './observe.ts';
 import { stageOf, usesTls } from './pod-stage.ts';
 
 /**

@@ -1,9 +1,9 @@
 // The feature compatibility version (FCV) of the data decides which versions of mongod can open
 // them. Pods are not updated to any other version.
 import { needsAction, type Waiting } from 'ordinalset';
-import type { ObservedReplicaSet, Primary, ReconcileStep } from './observed-replica-set.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { ACCEPTED_VERSION, desiredOrdinals, FCV } from './names.ts';
+import type { ObservedReplicaSet, Primary, ReconcileStep } from './observed-replica-set.ts';
 
 /** A major version has the minor releases 1 to 3. */
 const MINORS = [0, 1, 2, 3];

@@ -6,18 +6,26 @@ import {
   needsAction,
   ordinalsOf,
   partialRestoreAdvice,
+  type PersistentVolumeClaim,
+  type Waiting,
 } from 'ordinalset';
-import type { PersistentVolumeClaim, Waiting } from 'ordinalset';
 import { UNSEEN_ELECTIONS_MAX } from './election-term.ts';
+import { replicaSetIdIn, type MemberReport } from './member-report.ts';
+import type { MongoDB } from './mongodb-kind.ts';
+import {
+  claimName,
+  desiredOrdinals,
+  nameOf,
+  namespaceOf,
+  OWNER_LABEL,
+  podName,
+  REPLICA_SET_ID,
+} from './names.ts';
 import {
   configuredOrdinals,
   wasInitiated,
   type ObservedReplicaSet,
 } from './observed-replica-set.ts';
-import { replicaSetIdIn, type MemberReport } from './member-report.ts';
-import type { MongoDB } from './mongodb-kind.ts';
-import { claimName, desiredOrdinals, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
-import { REPLICA_SET_ID } from './names.ts';
 
 /**
  * An annotation with the UIDs of the MongoDB that used a PVC and of the PVC itself. A restored copy

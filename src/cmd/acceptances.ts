@@ -4,9 +4,9 @@ import { isJsonObject, type Json } from '../core/api/meta/object.ts';
 import { AUDIT_ONLY_RULE_NAMES } from '../tools/audit/plan/finding.ts';
 import type { AuditAcceptance } from '../tools/audit/plan/judge-cluster.ts';
 import { ACCEPTABLE_RULES, type CheckAcceptance } from '../tools/check/plan/history.ts';
-import { inputError } from '../tools/lint/render/application-source.ts';
 import type { UnexaminedAcceptance } from '../tools/lint/plan/acceptance.ts';
 import { RULE_NAMES, type Acceptance } from '../tools/lint/plan/finding.ts';
+import { inputError } from '../tools/lint/render/application-source.ts';
 
 export interface Acceptances {
   /** Findings about manifests. */

@@ -1,13 +1,13 @@
 // `ordinal adopt`: converts a StatefulSet to an OrdinalSet, or back, without restarting its pods.
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { helmReleaseOf } from '../core/api/meta/helm-release.ts';
 import { ordinalSets, type AnySet } from '../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../core/api/resource-definition.ts';
 import { statefulSets } from '../core/api/resources.ts';
 import { systemClock } from '../core/base/clock.ts';
 import { OrdinalError } from '../core/base/errors.ts';
-import { adoptSet, type AdoptOptions } from '../statefulset/controller/adopt/adopt-set.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
-import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { adoptSet, type AdoptOptions } from '../statefulset/controller/adopt/adopt-set.ts';
 import { announceChange } from './chosen-cluster.ts';
 import { warn } from './until-interrupted.ts';
 

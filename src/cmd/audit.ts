@@ -1,13 +1,13 @@
 // `ordinal audit`: prints which data in a cluster is at risk.
 import type { Command } from 'commander';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { systemClock } from '../core/base/clock.ts';
+import { terminalLine } from '../core/base/terminal-text.ts';
+import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { auditCluster } from '../tools/audit/audit-cluster.ts';
 import { auditMarkdown, auditSarif } from '../tools/audit/report/formats.ts';
 import { exitCodeOf } from '../tools/audit/report/report.ts';
 import { viewOf, type AuditView } from '../tools/audit/report/view.ts';
-import { systemClock } from '../core/base/clock.ts';
-import { terminalLine } from '../core/base/terminal-text.ts';
-import type { ClusterOptions } from '../core/client/open-cluster.ts';
-import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { stepWriter } from '../tools/explain/write-step.ts';
 import { stepLines } from '../tools/lint/report/text.ts';
 import { errorText } from './command-line.ts';

@@ -1,12 +1,5 @@
 // `ordinal break` and `ordinal heal`: print the faults that were injected or removed.
 import {
-  FAULT_DESCRIPTIONS,
-  selectedBreakages,
-  type BreakageFlags,
-} from '../core/api/ordinal/breakage.ts';
-import { systemClock } from '../core/base/clock.ts';
-import { parseTime } from '../core/base/pure/time.ts';
-import {
   asksForVolumeDamage,
   damageVolume,
   type VolumeDamageFlags,
@@ -20,14 +13,21 @@ import {
   type BrokenObject,
   type FaultTarget,
 } from '../cluster/faults/inject-faults.ts';
-import { durationText } from '../tools/explain/explanation-text.ts';
-import { forecastNodeLoss } from './node-loss.ts';
-import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import {
+  FAULT_DESCRIPTIONS,
+  selectedBreakages,
+  type BreakageFlags,
+} from '../core/api/ordinal/breakage.ts';
+import { systemClock } from '../core/base/clock.ts';
 import { commandOf } from '../core/base/pure/command.ts';
+import { parseTime } from '../core/base/pure/time.ts';
+import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { commandWriter } from '../core/shell/command-writer.ts';
-import { textTable } from './text-table.ts';
+import { durationText } from '../tools/explain/explanation-text.ts';
 import { announceChange } from './chosen-cluster.ts';
+import { forecastNodeLoss } from './node-loss.ts';
+import { textTable } from './text-table.ts';
 
 export interface BreakOptions extends ClusterOptions, BreakageFlags, VolumeDamageFlags {
   readonly output: 'text' | 'json';

@@ -1,14 +1,14 @@
 // Runs the command that the user has typed, and says what went wrong.
 import { Command } from 'commander';
-import { OrdinalError, errorMessage } from '../core/base/errors.ts';
-import { addExamples } from './examples-in-help.ts';
-import { policyNote } from './policy-note.ts';
-import { answerTo, isMeantForKubectl } from './other-words.ts';
-import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
-import { VERSION } from '../core/base/version.ts';
-import { forChosenCluster, rememberChosenCluster } from './chosen-cluster.ts';
+import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
+import { VERSION } from '../core/base/version.ts';
+import { withLocalInvocation } from '../core/shell/printed-commands.ts';
+import { forChosenCluster, rememberChosenCluster } from './chosen-cluster.ts';
+import { addExamples } from './examples-in-help.ts';
+import { answerTo, isMeantForKubectl } from './other-words.ts';
+import { policyNote } from './policy-note.ts';
 
 /**
  * Runs the command line and exits the process. The `hidden` commands are internal ones that only

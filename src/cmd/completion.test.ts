@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Argument, Command, Option } from 'commander';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { completionScript } from './completion.ts';
 import { notInstalled, skipFor } from '../cluster/node/runtime/skip-reasons.fixture.ts';
+import { completionScript } from './completion.ts';
 
 const program = new Command('ordinal');
 program.addCommand(

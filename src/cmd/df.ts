@@ -1,4 +1,5 @@
 // `ordinal df`: prints the usage of PVCs, as reported by the kubelets that have them mounted.
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import type { PersistentVolumeClaim } from '../core/api/generated/types.ts';
 import { formatBinary } from '../core/api/meta/byte-size.ts';
 import { keyOf, nameOf, namespaceOf } from '../core/api/meta/object.ts';
@@ -14,7 +15,6 @@ import { errorMessage } from '../core/base/errors.ts';
 import type { Client } from '../core/client/client.ts';
 import { mountedClaims, readNodeSummary, type NodeSummary } from '../core/client/node-summary.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
-import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { textTable } from './text-table.ts';
 
 export interface DfOptions extends ClusterOptions {

@@ -1,14 +1,14 @@
 // `ordinal doctor`: probes this machine's capabilities, and prints the consequences and remedies.
 import { tmpdir } from 'node:os';
-import { OrdinalError } from '../core/base/errors.ts';
 import { findEngine } from '../cluster/host/container/engine.ts';
-import { withLocalInvocation } from '../core/shell/printed-commands.ts';
-import { probeSandbox } from '../cluster/node/runtime/sandbox/probe-sandbox.ts';
-import { processAbilities } from '../cluster/node/runtime/process/process-runtime.ts';
-import type { RuntimeAbilities } from '../cluster/node/runtime/runtime.ts';
 import { doctorFindings } from '../cluster/host/machine/doctor-findings.ts';
 import { readMachineFacts } from '../cluster/host/machine/machine-facts.ts';
+import { processAbilities } from '../cluster/node/runtime/process/process-runtime.ts';
+import type { RuntimeAbilities } from '../cluster/node/runtime/runtime.ts';
+import { probeSandbox } from '../cluster/node/runtime/sandbox/probe-sandbox.ts';
+import { OrdinalError } from '../core/base/errors.ts';
 import { isInPath } from '../core/shell/is-in-path.ts';
+import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { KUBECTL_MISSING_HINT } from './without-kubectl.ts';
 
 const WORDS: readonly [keyof Omit<RuntimeAbilities, 'notes'>, string][] = [

@@ -1,28 +1,28 @@
 // `ordinal link`: creates, lists and removes links, using only the APIs of the two clusters.
-import { isLoopback } from '../core/api/meta/ip-address.ts';
-import type { LinkScope } from '../core/api/multicluster/link-scope.ts';
-import type { TunnelAddress } from '../core/api/multicluster/link-tunnel.ts';
-import { errorMessage, OrdinalError } from '../core/base/errors.ts';
-import { terminalLine } from '../core/base/terminal-text.ts';
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import {
+  createLink,
+  type CreatedLink,
+  type LinkEnd,
+} from '../cluster/multicluster/link/create-link.ts';
 import { removeLink } from '../cluster/multicluster/link/link-account.ts';
 import {
   listLinks,
   setsUsingLink,
   type ListedLink,
 } from '../cluster/multicluster/link/list-links.ts';
-import {
-  createLink,
-  type CreatedLink,
-  type LinkEnd,
-} from '../cluster/multicluster/link/create-link.ts';
-import { openCluster } from '../cluster/host/connection/open-cluster.ts';
-import { ordinalCommand } from '../core/shell/printed-commands.ts';
+import { isLoopback } from '../core/api/meta/ip-address.ts';
+import type { LinkScope } from '../core/api/multicluster/link-scope.ts';
+import type { TunnelAddress } from '../core/api/multicluster/link-tunnel.ts';
+import { errorMessage, OrdinalError } from '../core/base/errors.ts';
 import { commandOf } from '../core/base/pure/command.ts';
+import { terminalLine } from '../core/base/terminal-text.ts';
 import { commandWriter, type WriterOptions } from '../core/shell/command-writer.ts';
-import { terminalConfirmation } from './confirm.ts';
-import { warn } from './until-interrupted.ts';
-import { textTable } from './text-table.ts';
+import { ordinalCommand } from '../core/shell/printed-commands.ts';
 import { announceChange } from './chosen-cluster.ts';
+import { terminalConfirmation } from './confirm.ts';
+import { textTable } from './text-table.ts';
+import { warn } from './until-interrupted.ts';
 
 export interface LinkOptions {
   readonly kubeconfig?: string;

@@ -1,11 +1,11 @@
 // The parsers and help texts of options that several commands share.
+import { InvalidArgumentError, Option, type Command } from 'commander';
+import { DEFAULT_NAME, defaultDataDirectory } from '../cluster/host/directory/data-directory.ts';
+import { CLUSTER_NAME } from '../cluster/host/lifecycle/up-options.ts';
+import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../core/api/emulated-version.ts';
 import { goDurationMs } from '../core/api/meta/go-duration.ts';
 import { OPERATOR_NAMES, type OperatorName } from '../core/api/ordinal/operator-names.ts';
-import { InvalidArgumentError, Option, type Command } from 'commander';
-import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../core/api/emulated-version.ts';
-import { CLUSTER_NAME } from '../cluster/host/lifecycle/up-options.ts';
 import type { SetKindName } from '../operator/install/permissions.ts';
-import { DEFAULT_NAME, defaultDataDirectory } from '../cluster/host/directory/data-directory.ts';
 
 /** Reads a whole number up to `max`. */
 export function wholeNumber(max: number) {

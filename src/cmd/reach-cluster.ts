@@ -1,10 +1,10 @@
 // Connects to the user's cluster for the everyday commands, and says if there is none.
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { StatusError } from '../core/api/meta/status-error.ts';
 import { systemClock } from '../core/base/clock.ts';
 import { OrdinalError } from '../core/base/errors.ts';
-import { StatusError } from '../core/api/meta/status-error.ts';
 import type { ClusterOptions, OpenCluster } from '../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../core/client/repeated-reads.ts';
-import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { contextText } from './chosen-cluster.ts';
 
 const NO_CLUSTER =

@@ -1,11 +1,11 @@
 // `ordinal reassign`: gives the volume of a PVC to a new PVC, and prints each step.
+import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { systemClock } from '../core/base/clock.ts';
 import { OrdinalError } from '../core/base/errors.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
-import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { claimNameOf, reassignVolume } from '../tools/reassign/reassign-volume.ts';
-import { warn } from './until-interrupted.ts';
 import { announceChange } from './chosen-cluster.ts';
+import { warn } from './until-interrupted.ts';
 
 export interface ReassignFlags extends ClusterOptions {
   readonly to: string;

@@ -2,12 +2,12 @@
 // that visits all pods at every event fails here, with the functions that grew. The start of a
 // cluster has a budget too.
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { addressRecord } from '../../src/cluster/net/dns/plan/record.ts';
+import { Zone } from '../../src/cluster/net/dns/zone.ts';
 import type { StatefulSet } from '../../src/core/api/generated/types.ts';
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { controllerRevisions, events, pods, statefulSets } from '../../src/core/api/resources.ts';
 import type { WatchEvent } from '../../src/core/client/transport.ts';
-import { addressRecord } from '../../src/cluster/net/dns/plan/record.ts';
-import { Zone } from '../../src/cluster/net/dns/zone.ts';
 import { useCluster } from '../controllers/control-plane.ts';
 import { simulatePods } from '../controllers/simulated-pods.ts';
 import { countCalls, type CallCounter, type FunctionCalls } from './function-calls.ts';

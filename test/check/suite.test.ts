@@ -6,8 +6,12 @@ import { afterAll, expect, test } from 'vitest';
 import { DEFAULT_SCENARIOS } from '../../src/tools/check/plan/report.ts';
 import { APPLICATIONS, type Bug } from './catalog.ts';
 import { chartVersion } from './chart-version.ts';
-import { applicationArguments, bugArguments, checkOnEmbeddedCluster } from './embedded-check.ts';
-import type { Report } from './embedded-check.ts';
+import {
+  applicationArguments,
+  bugArguments,
+  checkOnEmbeddedCluster,
+  type Report,
+} from './embedded-check.ts';
 import { checkOnRealCluster, stopAllOnRealCluster } from './real-check.ts';
 import { selectApplications, selectBugs, type Selection } from './selection.ts';
 

@@ -1,16 +1,16 @@
 // An API server of somebody else behind ours: found by its API service, asked over TLS.
-import { request as httpsRequest } from 'node:https';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { APIService } from '../../src/core/api/generated/types.ts';
-import { apiServices } from '../../src/core/api/other-resources.ts';
-import { configMaps, namespaces, services } from '../../src/core/api/resources.ts';
 import {
   startExtensionServer,
   type ExtensionServer,
 } from '../../src/cluster/apiserver/testing/extension-server.ts';
+import type { APIService } from '../../src/core/api/generated/types.ts';
+import { apiServices } from '../../src/core/api/other-resources.ts';
+import { configMaps, namespaces, services } from '../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 
 const NAME = 'v1.ext.example.com';

@@ -11,19 +11,21 @@ import {
   persistentVolumeClaims,
   persistentVolumes,
   secrets,
+  serviceAccounts,
+  statefulSets,
+  storageClasses,
 } from '../../src/core/api/resources.ts';
-import { serviceAccounts, statefulSets, storageClasses } from '../../src/core/api/resources.ts';
 import { snapshotDefinitions } from '../../src/core/api/snapshot/snapshot-definitions.ts';
 import { volumeSnapshotContents } from '../../src/core/api/snapshot/snapshot-resources.ts';
-import { deleteRetainedCopies } from '../../src/tools/backup/create/retained-copies.ts';
-import { startS3Server } from '../../src/tools/backup/testing/s3-server.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { objectsOf } from '../../src/core/client/manifest-objects.ts';
-import { openCluster } from '../../src/index.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
+import { openCluster } from '../../src/index.ts';
+import { deleteRetainedCopies } from '../../src/tools/backup/create/retained-copies.ts';
+import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
+import { startS3Server } from '../../src/tools/backup/testing/s3-server.ts';
 import { ordinal } from '../e2e/support/server.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
-import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
 
 const cluster = useCluster({});
 beforeAll(() => applyManifests(cluster.client, snapshotDefinitions));

@@ -3,21 +3,26 @@ import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import type { PersistentVolumeClaim } from '../../src/core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../src/core/api/meta/object.ts';
 import { jobs } from '../../src/core/api/other-resources.ts';
-import { persistentVolumeClaims, persistentVolumes } from '../../src/core/api/resources.ts';
-import { storageClasses } from '../../src/core/api/resources.ts';
-import { snapshotDefinitions } from '../../src/core/api/snapshot/snapshot-definitions.ts';
-import { volumeSnapshotContents } from '../../src/core/api/snapshot/snapshot-resources.ts';
-import { volumeSnapshots } from '../../src/core/api/snapshot/snapshot-resources.ts';
-import { STORAGE_PROVISIONER } from '../../src/core/api/storage/volume-disk.ts';
 import {
-  deleteRetainedCopies,
-  stopRetainingVolumes,
-} from '../../src/tools/backup/create/retained-copies.ts';
-import { volumeNamesOf } from '../../src/tools/backup/create/retained-copies.ts';
-import { takeSnapshots, type SnapshotPlan } from '../../src/tools/backup/create/snapshots.ts';
+  persistentVolumeClaims,
+  persistentVolumes,
+  storageClasses,
+} from '../../src/core/api/resources.ts';
+import { snapshotDefinitions } from '../../src/core/api/snapshot/snapshot-definitions.ts';
+import {
+  volumeSnapshotContents,
+  volumeSnapshots,
+} from '../../src/core/api/snapshot/snapshot-resources.ts';
+import { STORAGE_PROVISIONER } from '../../src/core/api/storage/volume-disk.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
+import {
+  deleteRetainedCopies,
+  stopRetainingVolumes,
+  volumeNamesOf,
+} from '../../src/tools/backup/create/retained-copies.ts';
+import { takeSnapshots, type SnapshotPlan } from '../../src/tools/backup/create/snapshots.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });

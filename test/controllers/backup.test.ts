@@ -11,25 +11,28 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { backup, openCluster, restore } from '../../src/index.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { restoredMarks } from '../../src/core/api/ordinal/restore-marks.ts';
 import { resourceQuotas, jobs } from '../../src/core/api/other-resources.ts';
-import { clusterRoles, configMaps, secrets, storageClasses } from '../../src/core/api/resources.ts';
 import {
+  clusterRoles,
+  configMaps,
   deployments,
   persistentVolumeClaims,
   persistentVolumes,
+  secrets,
   services,
   statefulSets,
+  storageClasses,
 } from '../../src/core/api/resources.ts';
+import { backup, openCluster, restore } from '../../src/index.ts';
 import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
-import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
-import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
-import { claimOf, useCluster } from './control-plane.ts';
-import { restoredMarks } from '../../src/core/api/ordinal/restore-marks.ts';
 import {
   assertClaimsStillExist,
   patchClaim,
 } from '../../src/tools/backup/restore/claims/claim-identity.ts';
+import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
+import { claimOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({});
 const to = mkdtempSync(join(tmpdir(), 'ordinal-program-'));

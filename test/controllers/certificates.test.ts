@@ -3,8 +3,8 @@
 import { X509Certificate } from 'node:crypto';
 import { request as httpsRequest } from 'node:https';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { CertificateSigningRequest } from '../../src/core/api/generated/types.ts';
 import { signingRequest } from '../../src/core/api/certificates/signing-request.fixture.ts';
+import type { CertificateSigningRequest } from '../../src/core/api/generated/types.ts';
 import type { StatusError } from '../../src/core/api/meta/status-error.ts';
 import { certificateSigningRequests } from '../../src/core/api/other-resources.ts';
 import { selfSubjectReviews } from '../../src/core/api/resources.ts';

@@ -4,8 +4,8 @@ import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { pods } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { startControlPlane } from '../../src/testing.ts';
-import { applyObject } from '../../src/tools/explain/try-apply.ts';
 import { forecast } from '../../src/tools/explain/forecast.ts';
+import { applyObject } from '../../src/tools/explain/try-apply.ts';
 import { until } from '../e2e/support/until.ts';
 
 const plane = await startControlPlane();

@@ -1,8 +1,7 @@
 // A real control plane in memory for tests of controllers: the same server, without nodes of ours.
 import { afterAll, beforeAll, expect } from 'vitest';
 import type { Node, PersistentVolume, Pod } from '../../src/core/api/generated/types.ts';
-import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
-import { nameOf } from '../../src/core/api/meta/object.ts';
+import { nameOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { isNotFound } from '../../src/core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import {

@@ -1,7 +1,7 @@
 // A cron job over a real API. Nobody waits for the clock: the test moves the last start back.
 import { expect, it } from 'vitest';
-import { formatTime } from '../../src/core/base/pure/time.ts';
 import { cronJobs, jobs } from '../../src/core/api/other-resources.ts';
+import { formatTime } from '../../src/core/base/pure/time.ts';
 import { useCluster } from './control-plane.ts';
 import { simulatePods } from './simulated-pods.ts';
 

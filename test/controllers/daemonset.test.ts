@@ -1,7 +1,7 @@
 // Daemon sets over a real API: a pod for each node, replaced by those of a new template.
 import { expect, it } from 'vitest';
-import { controllerRevisions, nodes, pods } from '../../src/core/api/resources.ts';
 import { daemonSets } from '../../src/core/api/other-resources.ts';
+import { controllerRevisions, nodes, pods } from '../../src/core/api/resources.ts';
 import { useCluster } from './control-plane.ts';
 import { simulatePods } from './simulated-pods.ts';
 

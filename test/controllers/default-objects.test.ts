@@ -1,17 +1,17 @@
 // Objects that a start brings into the store without checks: a POST of the same makes the same.
 import { expect, test } from 'vitest';
+import { listObjects } from '../../src/cluster/apiserver/registry/object-store.ts';
+import { createTestApi } from '../../src/cluster/apiserver/testing/test-api.ts';
+import { createDefaultObjects } from '../../src/cluster/embedded/defaults.ts';
+import { ADMIN_USER_AGENT } from '../../src/cluster/embedded/in-process-transport.ts';
+import { createMemoryStore } from '../../src/cluster/storage/memory-store.ts';
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
 import { resourcePath } from '../../src/core/api/resource-definition.ts';
 import { clusterRoles, serviceAccounts, storageClasses } from '../../src/core/api/resources.ts';
 import { volumeGroupSnapshotClasses } from '../../src/core/api/snapshot/group-snapshot-resources.ts';
 import { volumeSnapshotClasses } from '../../src/core/api/snapshot/snapshot-resources.ts';
-import { listObjects } from '../../src/cluster/apiserver/registry/object-store.ts';
-import { createTestApi } from '../../src/cluster/apiserver/testing/test-api.ts';
 import { seededRandom } from '../../src/core/base/random.ts';
-import { createDefaultObjects } from '../../src/cluster/embedded/defaults.ts';
-import { ADMIN_USER_AGENT } from '../../src/cluster/embedded/in-process-transport.ts';
-import { createMemoryStore } from '../../src/cluster/storage/memory-store.ts';
 
 /** Without what is new in each object, and what a client does not send. */
 function sent(object: KubernetesObject): KubernetesObject {

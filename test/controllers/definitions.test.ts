@@ -1,11 +1,11 @@
 // The CRDs that we create: those of an older version are updated, and third-party ones stay.
 import { expect, test } from 'vitest';
-import type { CustomResourceDefinition } from '../../src/core/api/generated/types.ts';
-import { nameOf } from '../../src/core/api/meta/object.ts';
-import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
-import { isAlreadyExists } from '../../src/core/api/meta/status-error.ts';
 import { bundledCrdsFor, updateBundledCrd } from '../../src/cluster/embedded/defaults.ts';
 import { ADMIN_USER_AGENT } from '../../src/cluster/embedded/in-process-transport.ts';
+import type { CustomResourceDefinition } from '../../src/core/api/generated/types.ts';
+import { nameOf } from '../../src/core/api/meta/object.ts';
+import { isAlreadyExists } from '../../src/core/api/meta/status-error.ts';
+import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster();

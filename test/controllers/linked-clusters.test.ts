@@ -1,8 +1,12 @@
 // Clients for linked clusters, between two control planes in memory.
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { clusterIdOf, linkSecret } from '../../src/core/api/multicluster/link-secret.ts';
-import { LINK_LABEL, type Link } from '../../src/core/api/multicluster/link-secret.ts';
+import {
+  clusterIdOf,
+  LINK_LABEL,
+  linkSecret,
+  type Link,
+} from '../../src/core/api/multicluster/link-secret.ts';
 import { namespaces, secrets } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { silentLogger } from '../../src/core/base/logger.ts';

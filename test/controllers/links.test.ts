@@ -1,5 +1,10 @@
 // `ordinal link` between control planes in memory: accounts only, and with tunnels.
 import { expect, onTestFinished, test } from 'vitest';
+import { createLinks } from '../../src/cluster/embedded/links.ts';
+import { createLink } from '../../src/cluster/multicluster/link/create-link.ts';
+import { removeLink } from '../../src/cluster/multicluster/link/link-account.ts';
+import { listLinks } from '../../src/cluster/multicluster/link/list-links.ts';
+import { createLinkTransport } from '../../src/cluster/multicluster/link/tunnel/tunnel-carrier.ts';
 import { findCondition } from '../../src/core/api/meta/conditions.ts';
 import { isNotFound } from '../../src/core/api/meta/status-error.ts';
 import { multiClusterDefinitions } from '../../src/core/api/multicluster/service-definitions.ts';
@@ -14,11 +19,6 @@ import { silentLogger } from '../../src/core/base/logger.ts';
 import { systemRandom } from '../../src/core/base/random.ts';
 import { inSequence } from '../../src/core/base/runnable.ts';
 import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
-import { createLinks } from '../../src/cluster/embedded/links.ts';
-import { removeLink } from '../../src/cluster/multicluster/link/link-account.ts';
-import { listLinks } from '../../src/cluster/multicluster/link/list-links.ts';
-import { createLink } from '../../src/cluster/multicluster/link/create-link.ts';
-import { createLinkTransport } from '../../src/cluster/multicluster/link/tunnel/tunnel-carrier.ts';
 import { startControlPlane } from '../../src/testing.ts';
 
 async function startCluster(name: string, { hasTunnels }: { hasTunnels: boolean }) {

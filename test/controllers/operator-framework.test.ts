@@ -37,8 +37,14 @@ import {
   type OperatorDefinition,
   type OperatorOptions,
 } from '../../src/index.ts';
-import { admit, startControlPlane, startOperator, waitFor } from '../../src/testing.ts';
-import type { ControlPlane, TrialOptions } from '../../src/testing.ts';
+import {
+  admit,
+  startControlPlane,
+  startOperator,
+  waitFor,
+  type ControlPlane,
+  type TrialOptions,
+} from '../../src/testing.ts';
 
 const names = { group: 'example.com', version: 'v1', kind: 'Cache', plural: 'caches' };
 const caches = defineCustomKind({

@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { controllerReference, nameOf, namespaceOf } from '../../src/core/api/meta/object.ts';
+import { configMaps, leases, secrets } from '../../src/core/api/resources.ts';
 import {
   controllerFor,
   createClient,
@@ -15,8 +17,6 @@ import {
   type Operator,
   type OperatorOptions,
 } from '../../src/index.ts';
-import { controllerReference, nameOf, namespaceOf } from '../../src/core/api/meta/object.ts';
-import { configMaps, leases, secrets } from '../../src/core/api/resources.ts';
 import { startControlPlane } from '../../src/testing.ts';
 import { useCluster } from './control-plane.ts';
 

@@ -1,23 +1,23 @@
 // OrdinalSets on a real server: the definition is there at once, and sets change their kind.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { controllerReference } from '../../src/core/api/meta/object.ts';
 import { forbidden, isNotFound } from '../../src/core/api/meta/status-error.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
+import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
+import { groupVersion } from '../../src/core/api/resource-definition.ts';
 import {
   controllerRevisions,
   namespaces,
+  persistentVolumeClaims,
   pods,
   statefulSets,
 } from '../../src/core/api/resources.ts';
-import { persistentVolumeClaims } from '../../src/core/api/resources.ts';
-import { groupVersion } from '../../src/core/api/resource-definition.ts';
 import { systemClock as clock } from '../../src/core/base/clock.ts';
-import { controllerReference } from '../../src/core/api/meta/object.ts';
-import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
-import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
 import type { Client } from '../../src/core/client/client.ts';
-import { startControlPlane } from '../../src/testing.ts';
-import { undo } from '../../src/statefulset/rollout/rollout.ts';
 import { adoptSet } from '../../src/statefulset/controller/adopt/adopt-set.ts';
+import { undo } from '../../src/statefulset/rollout/rollout.ts';
+import { startControlPlane } from '../../src/testing.ts';
 import { useCluster } from './control-plane.ts';
 import { createRunningSet } from './running-set.ts';
 

@@ -8,16 +8,16 @@ import {
   secrets,
   statefulSets,
 } from '../../src/core/api/resources.ts';
+import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
+import { openCluster } from '../../src/index.ts';
+import { archiveReader } from '../../src/tools/backup/format/archive-reader.ts';
 import type { ReadBackup } from '../../src/tools/backup/format/read-backup.ts';
 import { planInPlace } from '../../src/tools/backup/restore/in-place/in-place-plan.ts';
 import {
   refuseUsedClaim,
   type PodHistory,
 } from '../../src/tools/backup/restore/in-place/unused-claims.ts';
-import { openCluster } from '../../src/index.ts';
-import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { claimOf, podOf, useCluster } from './control-plane.ts';
-import { archiveReader } from '../../src/tools/backup/format/archive-reader.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });
 

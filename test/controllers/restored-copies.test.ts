@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { PodSpec } from '../../src/core/api/generated/types.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { cronJobs, ingresses, networkPolicies } from '../../src/core/api/other-resources.ts';
 import {
   deployments,
@@ -12,7 +13,6 @@ import {
   secrets,
   services,
 } from '../../src/core/api/resources.ts';
-import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
 import { ordinal } from '../e2e/support/server.ts';

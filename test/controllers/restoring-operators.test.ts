@@ -9,8 +9,8 @@ import type { ResourceDefinition } from '../../src/core/api/resource-definition.
 import { persistentVolumeClaims } from '../../src/core/api/resources.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
-import { useCluster } from './control-plane.ts';
 import { until } from '../e2e/support/until.ts';
+import { useCluster } from './control-plane.ts';
 
 const kafkas = defineBuiltinResource('kafka.strimzi.io/v1', ['kafkas', 'Kafka']);
 const pools = defineBuiltinResource('kafka.strimzi.io/v1', ['kafkanodepools', 'KafkaNodePool']);

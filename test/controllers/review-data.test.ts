@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { nameOf, namespacedName } from '../../src/core/api/meta/object.ts';
 import { statusError } from '../../src/core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import {
   configMaps,
   namespaces,
@@ -9,15 +10,14 @@ import {
   pods,
   statefulSets,
 } from '../../src/core/api/resources.ts';
-import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
 import { createClient } from '../../src/core/client/create-client.ts';
 import { scaleObject } from '../../src/core/client/scale-object.ts';
+import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
+import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';
 import { fatesAfterDeletion } from '../../src/tools/objects/plan/claim-fates.ts';
 import { reviewData, type DataReview } from '../../src/tools/objects/review-data.ts';
-import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';
-import { systemClock } from '../../src/core/base/clock.ts';
-import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
 
 let plane: ControlPlane;
 let count = 0;

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { priorityClasses } from '../../src/core/api/other-resources.ts';
 import {
   nodes,
   persistentVolumeClaims,
@@ -7,7 +8,6 @@ import {
   statefulSets,
   storageClasses,
 } from '../../src/core/api/resources.ts';
-import { priorityClasses } from '../../src/core/api/other-resources.ts';
 import { claimOf, podOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster();

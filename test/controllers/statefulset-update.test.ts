@@ -2,8 +2,8 @@ import { beforeAll, expect, it } from 'vitest';
 import { uidOf } from '../../src/core/api/meta/object.ts';
 import { pods } from '../../src/core/api/resources.ts';
 import { useCluster } from './control-plane.ts';
-import { simulatePods } from './simulated-pods.ts';
 import { createRunningSet } from './running-set.ts';
+import { simulatePods } from './simulated-pods.ts';
 
 const cluster = useCluster();
 simulatePods(cluster);

@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
 import { isConflict } from '../../src/core/api/meta/status-error.ts';
 import { secrets } from '../../src/core/api/resources.ts';
-import { startControlPlane } from '../../src/testing.ts';
 import { storedData } from '../../src/operator/framework/stored-data.ts';
+import { startControlPlane } from '../../src/testing.ts';
 
 const plane = await startControlPlane({ controllers: '' });
 afterAll(() => plane.stop());

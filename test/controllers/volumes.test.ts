@@ -3,10 +3,10 @@ import {
   nodes,
   persistentVolumeClaims,
   persistentVolumes,
+  pods,
   storageClasses,
 } from '../../src/core/api/resources.ts';
 import { claimOf, createVolume, podOf, useCluster } from './control-plane.ts';
-import { pods } from '../../src/core/api/resources.ts';
 
 const cluster = useCluster({ controllers: '*' });
 

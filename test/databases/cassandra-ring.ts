@@ -9,8 +9,8 @@ import {
   persistentVolumeClaims,
   pods,
   secrets,
+  type KubernetesObject,
 } from 'ordinalset';
-import type { KubernetesObject } from 'ordinalset';
 import { cassandras } from '../../operators/cassandra/cassandra-kind.ts';
 import { logIn, type Login } from '../../operators/cassandra/cql.ts';
 import { CQL_PORT, nodesInJoinOrder, OWNER_LABEL } from '../../operators/cassandra/names.ts';

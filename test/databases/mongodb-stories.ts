@@ -5,9 +5,9 @@ import { readReport } from '../../operators/mongodb/member-report.ts';
 import { OWNER_LABEL, PORT } from '../../operators/mongodb/names.ts';
 import { logIn } from '../../operators/mongodb/session.ts';
 import { until } from '../e2e/support/until.ts';
-import type { Database } from './mongodb/world.ts';
 import { backupsOf } from './backups.ts';
 import { agedCertificate, secretsOf, servedBy, userCertificate } from './certificates.ts';
+import type { Database } from './mongodb/world.ts';
 import { GUIDE_USERS, SLOWLY, VerifyingClient, type Site } from './verifying-client.ts';
 import { FIRST_ID } from './write-loop.ts';
 

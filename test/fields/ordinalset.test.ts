@@ -1,7 +1,15 @@
 // No accepted edit of an OrdinalSet is ignored.
-import { controllerRevisions, ordinalSets, persistentVolumeClaims, pods } from 'ordinalset';
-import { createInformerFactory, podDisruptionBudgets } from 'ordinalset';
-import { silentLogger, systemClock, systemRandom } from 'ordinalset';
+import {
+  controllerRevisions,
+  createInformerFactory,
+  ordinalSets,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  silentLogger,
+  systemClock,
+  systemRandom,
+} from 'ordinalset';
 import { startControlPlane, type ControlPlane } from 'ordinalset/testing';
 import { afterAll, beforeAll } from 'vitest';
 import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
@@ -10,6 +18,7 @@ import type { RunInPod } from '../../src/core/workload/run-hook.ts';
 import { DEFAULT_OPTIONS } from '../../src/statefulset/controller/plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../../src/statefulset/controller/set-kind.ts';
 import { createStatefulSetController } from '../../src/statefulset/controller/statefulset-controller.ts';
+import { dividedStories } from './divided-stories.ts';
 import {
   claimsHave,
   has,
@@ -18,9 +27,8 @@ import {
   playVolumes,
   podsAre,
   podsHave,
+  WITHOUT_NODES,
 } from './played-cluster.ts';
-import { dividedStories } from './divided-stories.ts';
-import { WITHOUT_NODES } from './played-cluster.ts';
 import { testEveryField, type Row, type Subject } from './rows.ts';
 
 let plane: ControlPlane;

@@ -1,11 +1,14 @@
 // Simulates the node and the storage of a control plane that has neither, and reads its pods.
-import { isConditionTrue, persistentVolumeClaims, pods, storageClasses } from 'ordinalset';
-import type {
-  Client,
-  KubernetesObject,
-  PersistentVolumeClaim,
-  Pod,
-  ResourceDefinition,
+import {
+  isConditionTrue,
+  persistentVolumeClaims,
+  pods,
+  storageClasses,
+  type Client,
+  type KubernetesObject,
+  type PersistentVolumeClaim,
+  type Pod,
+  type ResourceDefinition,
 } from 'ordinalset';
 import type { ResourceClient } from '../../src/core/client/client.ts';
 import type { Subject } from './rows.ts';

@@ -1,17 +1,25 @@
 // Changes one field of a running object in each row of a table, and requires one of three outcomes:
 // the live objects follow, the edit is refused, or `plan` and `why` say what it does not reach.
-import { ignoring, isNotFound, namespaces, openCluster, systemClock } from 'ordinalset';
-import type { Client, KubernetesObject, ResourceDefinition } from 'ordinalset';
+import {
+  ignoring,
+  isNotFound,
+  namespaces,
+  openCluster,
+  systemClock,
+  type Client,
+  type KubernetesObject,
+  type ResourceDefinition,
+} from 'ordinalset';
 import type { ControlPlane } from 'ordinalset/testing';
 import { describe, expect, test } from 'vitest';
 import type {
   CustomResourceDefinition,
   JSONSchemaProps,
 } from '../../src/core/api/generated/types.ts';
-import type { AnySet } from '../../src/core/api/ordinal/any-set.ts';
 import type { Json } from '../../src/core/api/meta/object.ts';
 import { applyMergePatch } from '../../src/core/api/meta/patch/merge-patch.ts';
 import { reportedStall } from '../../src/core/api/ordinal/accepted-spec.ts';
+import type { AnySet } from '../../src/core/api/ordinal/any-set.ts';
 import { forecast } from '../../src/tools/explain/forecast.ts';
 import { why } from '../../src/tools/explain/why.ts';
 import { until } from '../e2e/support/until.ts';

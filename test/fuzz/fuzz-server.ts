@@ -1,33 +1,33 @@
 // The server under test: the real edge and core over a store in memory, and a node whose processes
 // only echo.
 import { PassThrough, type Duplex, type Readable } from 'node:stream';
-import { jsonText } from '../../src/core/api/meta/exact-json.ts';
-import { systemClock } from '../../src/core/base/clock.ts';
-import { silentLogger, type LogFields, type Logger } from '../../src/core/base/logger.ts';
-import { seededRandom } from '../../src/core/base/random.ts';
-import { resourcePath, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
-import { builtinResources } from '../../src/core/api/resources.ts';
 import { createApiHandler } from '../../src/cluster/apiserver/api-handler.ts';
 import { MASTERS_GROUP, type ApiHandler } from '../../src/cluster/apiserver/api-request.ts';
 import type { AuditDecision } from '../../src/cluster/apiserver/audit/audit-policy.ts';
+import { createAuthorizer } from '../../src/cluster/apiserver/authorization/authorizer.ts';
+import { bootstrapPolicy } from '../../src/cluster/apiserver/authorization/bootstrap-policy.ts';
+import { bootstrapObjects } from '../../src/cluster/apiserver/bootstrap.ts';
 import {
   createAuthenticator,
   createTokenReviewer,
 } from '../../src/cluster/apiserver/identity/authentication.ts';
-import { createAuthorizer } from '../../src/cluster/apiserver/authorization/authorizer.ts';
-import { bootstrapPolicy } from '../../src/cluster/apiserver/authorization/bootstrap-policy.ts';
-import { bootstrapObjects } from '../../src/cluster/apiserver/bootstrap.ts';
 import { ensureCertificates } from '../../src/cluster/apiserver/identity/certificates.ts';
+import { createServiceAccountTokenIssuer } from '../../src/cluster/apiserver/identity/service-account-tokens.ts';
+import { createServer } from '../../src/cluster/apiserver/server.ts';
+import { versionInfo } from '../../src/cluster/apiserver/version.ts';
+import { createMemoryStore } from '../../src/cluster/storage/memory-store.ts';
+import { jsonText } from '../../src/core/api/meta/exact-json.ts';
+import { resourcePath, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
+import { builtinResources } from '../../src/core/api/resources.ts';
+import { systemClock } from '../../src/core/base/clock.ts';
+import { silentLogger, type LogFields, type Logger } from '../../src/core/base/logger.ts';
 import type {
   NodeConnection,
   PodUsage,
   RemoteProcess,
   Usage,
 } from '../../src/core/base/node-connection.ts';
-import { createServiceAccountTokenIssuer } from '../../src/cluster/apiserver/identity/service-account-tokens.ts';
-import { createServer } from '../../src/cluster/apiserver/server.ts';
-import { versionInfo } from '../../src/cluster/apiserver/version.ts';
-import { createMemoryStore } from '../../src/cluster/storage/memory-store.ts';
+import { seededRandom } from '../../src/core/base/random.ts';
 import { validObjects } from './valid-objects.ts';
 
 /** What a server has to say about itself. */

@@ -1,6 +1,6 @@
 // Damages values and bytes, a little at a time.
-import type { Random } from '../../src/core/base/random.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../src/core/api/meta/object.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { chance, ODD_TEXTS, pick, randomBytes, times } from './choice.ts';
 import { randomJson } from './random-value.ts';
 

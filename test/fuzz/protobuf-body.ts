@@ -1,5 +1,4 @@
 // Makes protobuf bodies: messages that follow the numbers of a type, and every few fields don't.
-import type { Random } from '../../src/core/base/random.ts';
 import {
   fieldSlotsOf,
   type FieldSlot,
@@ -7,6 +6,7 @@ import {
 } from '../../src/core/api/meta/protobuf/field-numbers.ts';
 import { builtinTypes, type TypeRef } from '../../src/core/api/meta/type-model.ts';
 import { groupVersion, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { chance, pick, randomBytes, randomText, times } from './choice.ts';
 
 const DEPTH_MAX = 6;

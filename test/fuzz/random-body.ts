@@ -1,8 +1,8 @@
 // Makes request bodies: objects in the three formats, patches, options, and texts that are none.
-import type { Random } from '../../src/core/base/random.ts';
+import { stringify } from 'yaml';
 import type { Json, JsonObject } from '../../src/core/api/meta/object.ts';
 import { groupVersion, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
-import { stringify } from 'yaml';
+import type { Random } from '../../src/core/base/random.ts';
 import { chance, pick } from './choice.ts';
 import { largeBody } from './large-body.ts';
 import { mutateBytes, mutateJson, mutateText } from './mutate.ts';

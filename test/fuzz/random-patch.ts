@@ -1,6 +1,6 @@
 // Makes patches of all four types, against objects as they may be stored.
-import type { Random } from '../../src/core/base/random.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../src/core/api/meta/object.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { chance, ODD_TEXTS, pick, times } from './choice.ts';
 import { mutateJson } from './mutate.ts';
 import { randomJson } from './random-value.ts';

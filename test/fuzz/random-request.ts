@@ -1,11 +1,11 @@
 // Makes whole requests, each from a seed of its own, so that one can be repeated alone.
-import type { Random } from '../../src/core/base/random.ts';
 import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { chance, NAMES, NAMESPACES, ODD_TEXTS, pick, randomText } from './choice.ts';
 import { mutateText } from './mutate.ts';
 import { deleteBody, objectBody, patchBody, type Body, type BodyTarget } from './random-body.ts';
-import { validObjects } from './valid-objects.ts';
 import { encoded, randomAuthorization, randomHeaders, randomQuery } from './random-query.ts';
+import { validObjects } from './valid-objects.ts';
 
 export interface FuzzRequest {
   readonly method: string;

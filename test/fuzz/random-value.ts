@@ -1,8 +1,8 @@
 // Makes objects by the type model: well formed mostly, sensible now and then.
-import type { Random } from '../../src/core/base/random.ts';
 import type { Json, JsonObject } from '../../src/core/api/meta/object.ts';
 import { builtinTypes, type Scalar, type TypeRef } from '../../src/core/api/meta/type-model.ts';
 import { groupVersion, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import { chance, ODD_NUMBERS, ODD_TEXTS, pick, randomText, times } from './choice.ts';
 
 const DEPTH_MAX = 6;

@@ -1,7 +1,7 @@
 // A run of the fuzzer: so many requests from a seed, several at a time, and everything that was
 // wrong.
-import { seededRandom } from '../../src/core/base/random.ts';
 import { builtinResources } from '../../src/core/api/resources.ts';
+import { seededRandom } from '../../src/core/base/random.ts';
 import { problemOf, type Received } from './check-reply.ts';
 import { chance, pick } from './choice.ts';
 import type { FuzzServer } from './fuzz-server.ts';

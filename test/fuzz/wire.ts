@@ -2,11 +2,11 @@
 // switch of protocols.
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
+import { controlFrame, dataFrame } from '../../src/cluster/apiserver/streaming/spdy-frames.ts';
 import {
   createHeaderCodec,
   encodeHeaderBlock,
 } from '../../src/cluster/apiserver/streaming/spdy-headers.ts';
-import { controlFrame, dataFrame } from '../../src/cluster/apiserver/streaming/spdy-frames.ts';
 import type { Random } from '../../src/core/base/random.ts';
 import { chance, pick, randomBytes, randomText, times } from './choice.ts';
 import type { FuzzServer } from './fuzz-server.ts';

@@ -8,11 +8,14 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startS3Server, type S3Server } from '../../src/tools/backup/testing/s3-server.ts';
 import { startStsServer, type StsServer } from '../../src/tools/backup/testing/sts-server.ts';
-import { driverOf, WORKLOAD_NAMES } from '../../src/tools/catalog/plan/workload-names.ts';
-import type { DriverName } from '../../src/tools/catalog/plan/workload-names.ts';
-import { startAgent } from '../third-party/drivers/agent.ts';
+import {
+  driverOf,
+  WORKLOAD_NAMES,
+  type DriverName,
+} from '../../src/tools/catalog/plan/workload-names.ts';
 import { runCommand } from '../e2e/support/kubectl.ts';
 import { at } from '../support/source-files.ts';
+import { startAgent } from '../third-party/drivers/agent.ts';
 import { expectLightInstall } from './install-size.ts';
 
 const installed = realpathSync(process.env['INSTALLED_PACKAGE'] ?? 'INSTALLED_PACKAGE is not set');

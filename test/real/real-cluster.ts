@@ -4,10 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { ignoring, isNotFound, leases, pods } from 'ordinalset';
 import { runCommand } from '../e2e/support/kubectl.ts';
 import { until } from '../e2e/support/until.ts';
-import { filesIn } from '../support/ledger/data-ledger.ts';
 import { Api, NODE_COUNT, oncePerKey, outputOf, type Cluster } from '../scenarios/cluster.ts';
 import { imageArchive } from '../scenarios/embedded-cluster.ts';
 import { prepareCluster } from '../scenarios/profiles.ts';
+import { filesIn } from '../support/ledger/data-ledger.ts';
 
 const SCRIPT = fileURLToPath(new URL('cluster.sh', import.meta.url));
 const SYSTEM = 'ordinal-system';

@@ -1,9 +1,9 @@
 // The command-line reference, generated from the commands and their help.
 import { Help, type Command, type Option } from 'commander';
 import { test } from 'vitest';
+import { defaultDataDirectory } from '../../src/cluster/host/directory/data-directory.ts';
 import { EXAMPLES } from '../../src/cmd/examples-in-help.ts';
 import { visibleCommands } from '../../src/cmd/main.ts';
-import { defaultDataDirectory } from '../../src/cluster/host/directory/data-directory.ts';
 import { INTRODUCTION, NOTES } from './cli-notes.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 

@@ -1,5 +1,6 @@
 // Enforces the rules of layers.ts. ARCHITECTURE.md has the reasons.
 import { expect, test } from 'vitest';
+import { codeOf, importsOf, sourceFiles, type SourceFile } from '../support/source-files.ts';
 import {
   bannedCalls,
   bannedCallsAllowed,
@@ -11,7 +12,6 @@ import {
   moduleOf,
   planFiles,
 } from './layers.ts';
-import { codeOf, importsOf, sourceFiles, type SourceFile } from '../support/source-files.ts';
 
 const files = sourceFiles();
 const source = files.filter(({ path }) => path.startsWith('src/'));

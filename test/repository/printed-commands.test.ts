@@ -1,9 +1,9 @@
 // Finds code that writes a command for a cluster by hand. Such a command lacks the user's context,
 // and acts on the current one when it is pasted. src/core/base/pure/command.ts has the right way.
 import { expect, test } from 'vitest';
-import { sourceFiles } from '../support/source-files.ts';
 import { commandLine, commandOf, quoted, type Command } from '../../src/core/base/pure/command.ts';
 import { commandWriter } from '../../src/core/shell/command-writer.ts';
+import { sourceFiles } from '../support/source-files.ts';
 
 const KUBECTL_VERBS =
   'annotate|apply|auth|cordon|cp|create|debug|delete|describe|drain|edit|events|exec|expose|get|label|logs|patch|port-forward|replace|rollout|run|scale|set|taint|top|uncordon|wait';

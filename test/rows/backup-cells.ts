@@ -5,8 +5,15 @@ import { expect } from 'vitest';
 import { TIMEOUT } from '../scenarios/backups.ts';
 import { ROWS } from './stock-databases.ts';
 import { newWord, type Outcome, type StockSet } from './stock-set.ts';
-import { expectDirectoryNamed, expectQuestion, expectQuietSuccess } from './verdicts.ts';
-import { expectSuccess, NOT_STORED, untouched, type Cell } from './verdicts.ts';
+import {
+  expectDirectoryNamed,
+  expectQuestion,
+  expectQuietSuccess,
+  expectSuccess,
+  NOT_STORED,
+  untouched,
+  type Cell,
+} from './verdicts.ts';
 
 const BY_STOP = '--without-snapshots';
 

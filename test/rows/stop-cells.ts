@@ -6,8 +6,15 @@ import type { DashboardAction } from '../../src/tools/dashboard/protocol.ts';
 import { DashboardPage } from './dashboard-page.ts';
 import { MEMBER, ROWS } from './stock-databases.ts';
 import { newWord, type Outcome, type StockSet } from './stock-set.ts';
-import { CONSENT, expectDirectoryNamed, expectQuestion, expectQuietSuccess } from './verdicts.ts';
-import { expectSuccess, untouched, type Cell } from './verdicts.ts';
+import {
+  CONSENT,
+  expectDirectoryNamed,
+  expectQuestion,
+  expectQuietSuccess,
+  expectSuccess,
+  untouched,
+  type Cell,
+} from './verdicts.ts';
 
 interface Stop {
   /** The fields of the spec that let the member return, if it does not do so by itself. */

@@ -13,6 +13,8 @@ import { clusterScheduleScenario } from './cluster-schedule.ts';
 import type { Cluster } from './cluster.ts';
 import { controllerUpgradeScenario } from './controller-upgrade.ts';
 import { databaseRecoveryScenarios } from './database-recoveries.ts';
+import { dividedEtcdScenario } from './divided-etcd.ts';
+import { everydayScenarios } from './everyday-commands.ts';
 import { fencingScenario } from './fencing.ts';
 import { handWrittenScenarios } from './hand-written-volumes.ts';
 import { hookScenarios } from './hooks.ts';
@@ -22,19 +24,19 @@ import { lostLeaderVolumeScenarios } from './lost-leader-volume.ts';
 import { memberScenarios } from './members.ts';
 import { missingControllerScenario } from './missing-controller.ts';
 import { mistakeScenarios } from './mistakes.ts';
-import { questionScenarios } from './questions.ts';
 import { mongodbScenario } from './mongodb.ts';
 import { movedMemberScenario } from './moved-member.ts';
 import { namespaceVerificationScenarios } from './namespace-verification.ts';
 import { operatorGuideScenarios } from './operator-guides.ts';
 import { postgresqlScenario } from './postgresql.ts';
 import { NAMED_PROFILES, PROFILES } from './profiles.ts';
+import { questionScenarios } from './questions.ts';
 import { recoveryScenarios } from './recoveries.ts';
 import { refreshDirectionScenarios } from './refresh-directions.ts';
 import { refreshScenarios } from './refreshes.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
-import { dividedEtcdScenario } from './divided-etcd.ts';
 import { rehearsalScenario } from './rehearsal.ts';
+import { replacedPoolScenarios } from './replaced-pool.ts';
 import { retainedCopiesScenario } from './retained-copies.ts';
 import { scaleDownDeletesScenarios } from './scale-down-deletes.ts';
 import type { Scenario } from './scenario.ts';
@@ -45,7 +47,6 @@ import {
   etcdSequences,
   tenDrainsScenario,
 } from './sequences/etcd.ts';
-import { replacedPoolScenarios } from './replaced-pool.ts';
 import { mongodbSequences } from './sequences/mongodb.ts';
 import type { Run } from './suite.ts';
 import { threeNightsScenario } from './three-nights.ts';
@@ -57,7 +58,6 @@ import { volumeScenarios } from './volumes.ts';
 import { wayBackScenarios } from './ways-back.ts';
 import { wholeLifeScenario } from './whole-life.ts';
 import { whoseFilesScenarios } from './whose-files.ts';
-import { everydayScenarios } from './everyday-commands.ts';
 
 const written: readonly Scenario[] = [
   ...recoveryScenarios,

@@ -5,9 +5,9 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { follow, runCommand } from '../e2e/support/kubectl.ts';
 import { outputOf } from './cluster.ts';
+import { hardening } from './profiles.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { isRunning } from './test-namespace.ts';
-import { hardening } from './profiles.ts';
 import { sized, withMemory } from './test-set.ts';
 
 const CLAIM = { accessModes: ['ReadWriteOnce'], ...sized('32Mi') };

@@ -3,8 +3,13 @@ import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
 import { startMongodb } from './mongodb.ts';
 import { placedExample, primaryOf } from './postgresql.ts';
-import { recoverDeletedRows, recoverLostVolume, recoverNamespace } from './recoveries.ts';
-import { replaceLostMember, type Recoverable } from './recoveries.ts';
+import {
+  recoverDeletedRows,
+  recoverLostVolume,
+  recoverNamespace,
+  replaceLostMember,
+  type Recoverable,
+} from './recoveries.ts';
 import type { Scenario } from './scenario.ts';
 import { isRunning } from './test-namespace.ts';
 

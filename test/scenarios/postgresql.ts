@@ -1,10 +1,10 @@
 // The life of examples/postgresql.yaml under a writer, in a hardened and placed namespace: an
 // update, a drain, a backup, the loss of the set with its PVCs, and a restore.
 import { readFileSync } from 'node:fs';
-import { expect } from 'vitest';
-import { deleteWithClaims, TIMEOUT } from './backups.ts';
-import { parseAllDocuments } from 'yaml';
 import type { OrdinalSet } from 'ordinalset';
+import { expect } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { deleteWithClaims, TIMEOUT } from './backups.ts';
 import { hardening, placement, POOL_LABEL } from './profiles.ts';
 import type { Scenario } from './scenario.ts';
 import { isRunning, type TestNamespace } from './test-namespace.ts';

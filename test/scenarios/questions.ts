@@ -1,11 +1,11 @@
 // Scenarios of the question that each command asks before a change loses data.
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { until } from '../e2e/support/until.ts';
 import { paste, runOrdinal, saveManifest } from './advice/user.ts';
+import { apiOf } from './retained-copies.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { sized } from './test-set.ts';
-import { apiOf } from './retained-copies.ts';
-import { until } from '../e2e/support/until.ts';
 
 const DELETES = { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } };
 const INVALID = { tolerations: [{ key: 'db', operator: 'Exists', value: 'yes' }] };

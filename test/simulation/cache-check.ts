@@ -1,6 +1,5 @@
 // An informer's cache must always be a state that the API has held: the one of its resourceVersion.
-import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
-import { keyOf } from '../../src/core/api/meta/object.ts';
+import { keyOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
 import type { Informer } from '../../src/core/client/informer.ts';
 import { fingerprint } from './fingerprint.ts';
 import type { History } from './history.ts';

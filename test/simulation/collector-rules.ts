@@ -1,10 +1,10 @@
 // What the controllers other than the StatefulSet controller may delete: PVCs only as a policy
 // specifies, and pods by force only if no kubelet is left to end them.
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../src/core/api/resources.ts';
-import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import type { TransportRequest } from '../../src/core/client/transport.ts';
 import type { History } from './history.ts';
 import { ordinalOf } from './plan-rules.ts';

@@ -1,10 +1,10 @@
 // What the user of a database remembers from watching the API. The user never knows which volume
 // has the last writes: an oracle's help would hide a controller that has forgotten its leader.
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf } from '../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { pods } from '../../src/core/api/resources.ts';
-import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import { isSurgeMember } from '../../src/statefulset/controller/plan/rollout/surge.ts';
 import type { History } from './history.ts';
 import { ordinalOf } from './plan-rules.ts';

@@ -2,7 +2,6 @@
 // standby that has each write before it is acknowledged, others that come later. It does as
 // Patroni: only who has all that was acknowledged may lead.
 import type { PersistentVolumeClaim, Pod } from '../../src/core/api/generated/types.ts';
-import { quantityToNumber, parseQuantity } from '../../src/core/api/meta/quantity.ts';
 import {
   controllerOf,
   isTerminating,
@@ -10,10 +9,11 @@ import {
   namespaceOf,
   uidOf,
 } from '../../src/core/api/meta/object.ts';
+import { quantityToNumber, parseQuantity } from '../../src/core/api/meta/quantity.ts';
 import { ordinalSets, type SetHook } from '../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../src/core/api/resources.ts';
-import type { FillLevel } from '../../src/statefulset/controller/plan/volumes/fill-level.ts';
 import type { HookOutcome } from '../../src/core/workload/run-hook.ts';
+import type { FillLevel } from '../../src/statefulset/controller/plan/volumes/fill-level.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady } from './plan-rules.ts';
 

@@ -1,13 +1,13 @@
 // Everything the store has ever published, as the simulation knows it: what caches, watches and
 // restarts are compared with.
-import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
-import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import { collectionPrefix } from '../../src/cluster/apiserver/registry/object-keys.ts';
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import type { Store, StoredEntry, StoreEvent } from '../../src/cluster/storage/store.ts';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { daemonSets, jobs } from '../../src/core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import { builtinResources } from '../../src/core/api/resources.ts';
-import type { Store, StoredEntry, StoreEvent } from '../../src/cluster/storage/store.ts';
 import { fingerprint } from './fingerprint.ts';
 import type { World } from './world.ts';
 

@@ -1,4 +1,5 @@
 // Whether everything is as users have asked for: the sets, their pods, claims and status.
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import type {
   OwnerReference,
   Pod,
@@ -15,11 +16,10 @@ import {
   uidOf,
 } from '../../src/core/api/meta/object.ts';
 import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
-import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Cluster } from './cluster.ts';
 import type { History } from './history.ts';
-import { setResource } from './scenario.ts';
 import { isUp, ordinalOf, revisionOf } from './plan-rules.ts';
+import { setResource } from './scenario.ts';
 
 /** What is not as it should be; empty when all is well. */
 export function unfinished(cluster: Cluster): string[] {

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
 import { controllerReference } from '../../src/core/api/meta/object.ts';
-import type { Action, Plan, Snapshot } from '../../src/statefulset/controller/plan/snapshot.ts';
 import { plan } from '../../src/statefulset/controller/plan/plan.ts';
+import type { Action, Plan, Snapshot } from '../../src/statefulset/controller/plan/snapshot.ts';
 import {
   buildMember,
   buildSet,

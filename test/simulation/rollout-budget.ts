@@ -1,8 +1,8 @@
 // Rollouts as users experience them: how many pods are really down at once because the controller
 // has deleted them for an update. Decisions are judged by what the controller saw; this is judged
 // by the actual state.
-import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
 import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
 import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { pods } from '../../src/core/api/resources.ts';
 import type { Decision } from './engine-audit.ts';

@@ -10,8 +10,7 @@ import { faults } from './faults.ts';
 import { unfinished } from './liveness.ts';
 import { applyCorrectManifest, settle, twinOf, worseThan } from './mistakes/ending.ts';
 import { finishRotation } from './mistakes/finish-rotation.ts';
-import { protectTwin } from './mistakes/story.ts';
-import { adopt, userEdits } from './mistakes/story.ts';
+import { adopt, protectTwin, userEdits } from './mistakes/story.ts';
 import { Operator } from './operator.ts';
 import type { PlantedBug } from './planted-bugs.ts';
 import {

@@ -1,7 +1,6 @@
 // From a failing seed to a short schedule: steps are left out, many at first, then one by one, as
 // long as the same invariant breaks.
-import type { RunOptions, RunResult } from './run.ts';
-import { run } from './run.ts';
+import { run, type RunOptions, type RunResult } from './run.ts';
 import type { Scenario } from './scenario.ts';
 import { only } from './schedule-filter.ts';
 

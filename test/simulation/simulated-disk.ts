@@ -1,7 +1,6 @@
 // A disk under the store: one file that is written in steps, synced, torn by crashes and sometimes
 // full. It keeps what the real engine keeps, in the real encoding, so that the store above it can
 // be killed between any two steps.
-import type { Random } from '../../src/core/base/random.ts';
 import { LiveRecords } from '../../src/cluster/storage/kept-records.ts';
 import {
   FrameEncoder,
@@ -15,6 +14,7 @@ import {
   type StoreEngine,
   type StoreHead,
 } from '../../src/cluster/storage/store-engine.ts';
+import type { Random } from '../../src/core/base/random.ts';
 import type { World } from './world.ts';
 
 const MARK = Buffer.alloc(FRAME_MARKER_BYTES, 'sim');

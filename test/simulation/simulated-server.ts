@@ -1,10 +1,12 @@
 // The API server as a process that can die: the real store over the simulated disk, and the real
 // handlers. Requests that are under way when it dies are answered by a broken connection.
-import { StatusError } from '../../src/core/api/meta/status-error.ts';
 import { createApiHandler } from '../../src/cluster/apiserver/api-handler.ts';
-import type { ApiHandler } from '../../src/cluster/apiserver/api-request.ts';
-import { MASTERS_GROUP } from '../../src/cluster/apiserver/api-request.ts';
+import { MASTERS_GROUP, type ApiHandler } from '../../src/cluster/apiserver/api-request.ts';
 import { bootstrapObjects } from '../../src/cluster/apiserver/bootstrap.ts';
+import { createInProcessTransport } from '../../src/cluster/embedded/in-process-transport.ts';
+import { RevisionedStore } from '../../src/cluster/storage/revisioned-store.ts';
+import type { Json } from '../../src/core/api/meta/object.ts';
+import { StatusError } from '../../src/core/api/meta/status-error.ts';
 import { mistakesPolicy } from '../../src/core/api/ordinal/mistakes-policy.ts';
 import type { Random } from '../../src/core/base/random.ts';
 import type {
@@ -13,13 +15,10 @@ import type {
   WatchHandler,
   WatchStream,
 } from '../../src/core/client/transport.ts';
-import { createInProcessTransport } from '../../src/cluster/embedded/in-process-transport.ts';
-import { RevisionedStore } from '../../src/cluster/storage/revisioned-store.ts';
-import type { Json } from '../../src/core/api/meta/object.ts';
 import type { History } from './history.ts';
+import { internalErrors } from './internal-errors.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 import { SimulatedProcess } from './simulated-process.ts';
-import { internalErrors } from './internal-errors.ts';
 import type { World } from './world.ts';
 
 export interface ServerOptions {

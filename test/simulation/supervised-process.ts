@@ -1,7 +1,6 @@
 // A program that is started again whenever it dies.
 import type { Timer } from '../../src/core/base/clock.ts';
-import type { Random } from '../../src/core/base/random.ts';
-import { seededRandom } from '../../src/core/base/random.ts';
+import { seededRandom, type Random } from '../../src/core/base/random.ts';
 import type { Client } from '../../src/core/client/client.ts';
 import { createClient } from '../../src/core/client/create-client.ts';
 import type { Link } from './link.ts';

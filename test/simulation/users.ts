@@ -9,11 +9,11 @@ import {
   type KubernetesObject,
 } from '../../src/core/api/meta/object.ts';
 import { applyStrategicMerge } from '../../src/core/api/meta/patch/strategic-merge.ts';
+import { StatusError } from '../../src/core/api/meta/status-error.ts';
 import { builtinTypes } from '../../src/core/api/meta/type-model.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
 import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
-import { StatusError } from '../../src/core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import {
   configMaps,

@@ -1,7 +1,8 @@
 // Watches the server as a raw client and compares with what the store has published: ordered,
 // unique, reliable, resumable, bookmarkable (API-505 … API-514).
-import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import type { StoreEvent } from '../../src/cluster/storage/store.ts';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import {
   groupVersion,
   resourcePath,
@@ -10,7 +11,6 @@ import {
 import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
 import { seededRandom, type Random } from '../../src/core/base/random.ts';
 import type { Transport, WatchEvent, WatchStream } from '../../src/core/client/transport.ts';
-import type { StoreEvent } from '../../src/cluster/storage/store.ts';
 import type { Cluster } from './cluster.ts';
 import { setResource } from './scenario.ts';
 

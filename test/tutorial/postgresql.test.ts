@@ -14,8 +14,11 @@ import { delimiter, join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runCommand } from '../e2e/support/kubectl.ts';
 import { ordinal } from '../e2e/support/server.ts';
-import { commandsOfPage, expectShownOutput } from '../e2e/support/shown-output.ts';
-import type { PageCommand } from '../e2e/support/shown-output.ts';
+import {
+  commandsOfPage,
+  expectShownOutput,
+  type PageCommand,
+} from '../e2e/support/shown-output.ts';
 import { outputOf } from '../scenarios/cluster.ts';
 import { at } from '../support/source-files.ts';
 

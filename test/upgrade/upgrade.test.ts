@@ -4,6 +4,7 @@
 // controllers, and today's controller and operators then run against it.
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
+import { openCluster } from '../../src/cluster/host/connection/open-cluster.ts';
 import { defineResource } from '../../src/core/api/define-resource.ts';
 import type { Deployment } from '../../src/core/api/generated/types.ts';
 import {
@@ -26,12 +27,11 @@ import {
   secrets,
   statefulSets,
 } from '../../src/core/api/resources.ts';
-import type { Client } from '../../src/core/client/client.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
+import type { Client } from '../../src/core/client/client.ts';
 import { installationObjects } from '../../src/operator/install/installation.ts';
-import { openCluster } from '../../src/cluster/host/connection/open-cluster.ts';
-import { ordinalWords, TestServer } from '../e2e/support/server.ts';
 import { follow } from '../e2e/support/kubectl.ts';
+import { ordinalWords, TestServer } from '../e2e/support/server.ts';
 import { at } from '../support/source-files.ts';
 
 type Stored = KubernetesObject & { readonly status?: object };

@@ -1,16 +1,24 @@
 // The controllers of the benchmark of wear, each with a control plane and simulated members.
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import { configMaps, isConditionTrue, ordinalSets, pods } from 'ordinalset';
-import type { Client, KubernetesObject, Pod, ResourceDefinition } from 'ordinalset';
+import {
+  configMaps,
+  isConditionTrue,
+  ordinalSets,
+  pods,
+  type Client,
+  type KubernetesObject,
+  type Pod,
+  type ResourceDefinition,
+} from 'ordinalset';
 import { startControlPlane, type ControlPlane } from 'ordinalset/testing';
 import { WebSocketServer, type WebSocket } from 'ws';
 import { cassandras } from '../../operators/cassandra/cassandra-kind.ts';
 import { newLedger } from '../../operators/cassandra/ledger.ts';
 import { OWNER_LABEL } from '../../operators/cassandra/names.ts';
 import { mongodbs } from '../../operators/mongodb/mongodb-kind.ts';
-import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { ordinalSetDefinition } from '../../src/core/api/ordinal/ordinalset-definition.ts';
+import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { startModelWorld } from '../databases/mongodb/model-world.ts';
 
 export interface Subject {

@@ -2,8 +2,14 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { findCondition, isConditionTrue, statefulSets } from 'ordinalset';
-import { admit, startControlPlane, startOperator, waitFor } from 'ordinalset/testing';
-import type { ControlPlane, ControlPlaneOptions } from 'ordinalset/testing';
+import {
+  admit,
+  startControlPlane,
+  startOperator,
+  waitFor,
+  type ControlPlane,
+  type ControlPlaneOptions,
+} from 'ordinalset/testing';
 import { kind } from './kind.ts';
 import { operator } from './operator.ts';
 

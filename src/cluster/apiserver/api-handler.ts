@@ -1,9 +1,6 @@
 // The core of the API server, which routes each request to the handler of its verb and
 // (sub)resource.
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
-import { isCustom } from '../../core/api/resource-definition.ts';
-import { storedVersionConversion } from '../../core/api/other-forms.ts';
-import { rulesFor } from './served-kinds.ts';
 import type { RuleContext } from '../../core/api/kind-rules.ts';
 import { goQuote } from '../../core/api/meta/go-quote.ts';
 import { validatePathSegmentName } from '../../core/api/meta/names.ts';
@@ -14,35 +11,44 @@ import {
   type StatusError,
 } from '../../core/api/meta/status-error.ts';
 import { podMetrics } from '../../core/api/metrics/metrics-resources.ts';
+import { storedVersionConversion } from '../../core/api/other-forms.ts';
 import {
   apiServices,
   bindings,
   componentStatuses,
   customResourceDefinitions,
 } from '../../core/api/other-resources.ts';
-import { resourcePath } from '../../core/api/resource-definition.ts';
+import {
+  isCustom,
+  resourcePath,
+  type ResourceDefinition,
+  type Verb,
+} from '../../core/api/resource-definition.ts';
 import { builtinResources } from '../../core/api/resources.ts';
-import type { ResourceDefinition, Verb } from '../../core/api/resource-definition.ts';
-import { assert, assertDefined } from '../../core/base/pure/assert.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Logger } from '../../core/base/logger.ts';
+import { assert, assertDefined } from '../../core/base/pure/assert.ts';
 import type { Random } from '../../core/base/random.ts';
 import { WEBHOOK_TUNNEL_PATH } from '../../core/base/webhook-line.ts';
 import type { Store } from '../storage/store.ts';
+import { admitConnect } from './admission/admit-subresource.ts';
 import type { Aggregation } from './aggregation/aggregation.ts';
 import { requestRemoteObject } from './aggregation/request-remote-object.ts';
-import { MASTERS_GROUP } from './api-request.ts';
-import { admitConnect } from './admission/admit-subresource.ts';
-import type { ApiHandler, ApiRequest, ApiResponse } from './api-request.ts';
-import type { TokenReviewer } from './identity/authentication.ts';
+import {
+  MASTERS_GROUP,
+  type ApiHandler,
+  type ApiRequest,
+  type ApiResponse,
+} from './api-request.ts';
 import { requestAttributes } from './authorization/attributes.ts';
 import { createAuthorizer, requireAllowed, type Authorizer } from './authorization/authorizer.ts';
-import { createCustomResources, type CustomResources } from './custom-resources/custom-registry.ts';
-import { loadSchemaCompilers } from './custom-resources/load-schema-compilers.ts';
-import { endWatchOnCrdChange } from './custom-resources/end-watch-on-crd-change.ts';
-import { retryWithConversion } from './custom-resources/webhook-store.ts';
 import { createCrdReconciler, type ReconcileCrds } from './custom-resources/crd-reconciler.ts';
+import { createCustomResources, type CustomResources } from './custom-resources/custom-registry.ts';
+import { endWatchOnCrdChange } from './custom-resources/end-watch-on-crd-change.ts';
+import { loadSchemaCompilers } from './custom-resources/load-schema-compilers.ts';
+import { retryWithConversion } from './custom-resources/webhook-store.ts';
 import { deprecationOf } from './deprecation.ts';
+import type { NodeDialer, OutsideDialer } from './dialers.ts';
 import { handleComponentStatus } from './handlers/component-status.ts';
 import { handleCreate } from './handlers/create.ts';
 import { handleDelete, handleDeleteCollection } from './handlers/delete.ts';
@@ -61,19 +67,24 @@ import { reviewHandler } from './handlers/reviews/review-table.ts';
 import { handleBindings } from './handlers/subresources/binding.ts';
 import { findSubresource } from './handlers/subresources/subresource-table.ts';
 import { handleUpdate } from './handlers/update.ts';
+import { withWarningsOnError } from './handlers/warned.ts';
 import { handleWatch } from './handlers/watch.ts';
-import type { NodeDialer, OutsideDialer } from './dialers.ts';
+import type { TokenReviewer } from './identity/authentication.ts';
+import type { ExtraCaSource } from './identity/trust.ts';
 import { createConvertingStore } from './registry/converting-store.ts';
+import type { ContinueTokenExpiry } from './registry/expire-continue-tokens.ts';
 import { collectionPrefix } from './registry/object-keys.ts';
 import { builtinTable, type ResourceTable } from './registry/resource-table.ts';
-import type { ContinueTokenExpiry } from './registry/expire-continue-tokens.ts';
 import { createServiceAllocator } from './registry/service-allocator.ts';
-import type { ExtraCaSource } from './identity/trust.ts';
+import {
+  methodNotAllowed,
+  parseRequestInfo,
+  resourceNotServed,
+  type RequestInfo,
+} from './request-info.ts';
+import { rulesFor } from './served-kinds.ts';
 import { createWebhookClient } from './webhooks/webhook-client.ts';
 import { createWebhookTunnels, type WebhookTunnels } from './webhooks/webhook-tunnels.ts';
-import { withWarningsOnError } from './handlers/warned.ts';
-import { methodNotAllowed, parseRequestInfo, resourceNotServed } from './request-info.ts';
-import type { RequestInfo } from './request-info.ts';
 
 export interface ApiHandlerOptions {
   /** Must be started. */

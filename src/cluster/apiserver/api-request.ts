@@ -1,12 +1,11 @@
 // The request and response types between the API server's edge (sockets, TLS and encodings, or an
 // in-process call) and its handlers.
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
+import type { Duplex, Readable } from 'node:stream';
 import { jsonText } from '../../core/api/meta/exact-json.ts';
 import type { JsonObject, KubernetesObject } from '../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import type { Readable } from 'node:stream';
 import type { ExecRequest, RemoteProcess } from '../../core/base/node-connection.ts';
-import type { Duplex } from 'node:stream';
 import type { RequestInfo } from './request-info.ts';
 
 export interface UserInfo {

@@ -10,7 +10,7 @@ import type {
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { isAlreadyExists, isNotFound } from '../../core/api/meta/status-error.ts';
 import { priorityClasses } from '../../core/api/other-resources.ts';
-import { resourcePath } from '../../core/api/resource-definition.ts';
+import { resourcePath, type ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   configMaps,
   endpointSlices,
@@ -18,7 +18,6 @@ import {
   namespaces,
   services,
 } from '../../core/api/resources.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { systemPriorityClasses } from '../../core/api/scheduling/priority-class-rules.ts';
 import { type ApiHandler, type ApiRequest, SERVER_STARTUP_USER } from './api-request.ts';
 import { FRONT_PROXY } from './identity/certificates.ts';

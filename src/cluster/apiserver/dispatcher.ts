@@ -1,32 +1,31 @@
 // Authenticates a request, routes it to the resource handlers or a system path, and sends the
 // reply. Every error becomes a Status (API-310 ff.).
+import { internalError, statusError, StatusError } from '../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { builtinResources } from '../../core/api/resources.ts';
 import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import { WEBHOOK_TUNNEL_PATH } from '../../core/base/webhook-line.ts';
-import { internalError, statusError, StatusError } from '../../core/api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { builtinResources } from '../../core/api/resources.ts';
 import type { Aggregation } from './aggregation/aggregation.ts';
 import { forwardToRemote, forwardResponse } from './aggregation/pass-on.ts';
 import type { RemoteApi } from './aggregation/remote-apis.ts';
 import type { ApiHandler, ApiRequest, ApiResponse, UserInfo } from './api-request.ts';
 import { createAuditor, type AuditedRequest, type Auditor, type AuditLog } from './audit/audit.ts';
-import type { Authenticator } from './identity/authentication.ts';
 import { requestAttributes, type Attributes } from './authorization/attributes.ts';
 import { requireAllowed } from './authorization/authorizer.ts';
-import { asksForWebSocket, type HttpExchange } from './wire/exchange.ts';
+import type { Authenticator } from './identity/authentication.ts';
 import { resolveImpersonatedUser } from './identity/impersonation.ts';
 import type { RequestLabels } from './metrics.ts';
-import { errorFormat, mediaType, negotiate } from './wire/negotiation.ts';
-import type { RouteClass } from './wire/negotiation.ts';
 import { builtinTable } from './registry/resource-table.ts';
+import { firstSegment, parseRequestInfo, type RequestInfo } from './request-info.ts';
+import { serveSystemPath, type SystemPathsOptions } from './system-paths.ts';
+import { asksForWebSocket, type HttpExchange } from './wire/exchange.ts';
+import { errorFormat, mediaType, negotiate, type RouteClass } from './wire/negotiation.ts';
 import { sendStatus } from './wire/reply.ts';
 import { readBody } from './wire/request-body.ts';
 import { requestTimeoutMs } from './wire/request-timeout.ts';
-import { firstSegment, parseRequestInfo, type RequestInfo } from './request-info.ts';
 import { wantsPretty, writeResponse } from './wire/response-writer.ts';
-import { serveSystemPath, type SystemPathsOptions } from './system-paths.ts';
 
 export interface DispatcherOptions extends SystemPathsOptions {
   readonly handler: ApiHandler;

@@ -1,9 +1,9 @@
 // Reduces objects and lists to their metadata (API-105).
 import { TEMPLATE_GENERATION } from '../../core/api/apps/daemonset-rules.ts';
-import { storedVersionConversion } from '../../core/api/other-forms.ts';
 import type { ObjectMeta } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { statusError, type StatusError } from '../../core/api/meta/status-error.ts';
+import { storedVersionConversion } from '../../core/api/other-forms.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 
 const META_GROUP = 'meta.k8s.io';

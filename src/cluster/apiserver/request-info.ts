@@ -1,8 +1,7 @@
 // Parses a request path into verb, group, version, resource, namespace, name and subresource. Only
 // resource paths are handled here. The server's edge serves discovery, health and similar paths.
 import { withoutSlashes } from '../../core/api/meta/names.ts';
-import { badRequest, statusError } from '../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../core/api/meta/status-error.ts';
+import { badRequest, statusError, type StatusError } from '../../core/api/meta/status-error.ts';
 import type { Verb } from '../../core/api/resource-definition.ts';
 
 export interface RequestInfo {

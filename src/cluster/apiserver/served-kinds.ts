@@ -22,16 +22,13 @@ import { cronJobRules } from '../../core/api/batch/cron-job-rules.ts';
 import { jobRules } from '../../core/api/batch/job-rules.ts';
 import { signingRequestRules } from '../../core/api/certificates/signing-request-rules.ts';
 import { leaseRules } from '../../core/api/coordination/lease-rules.ts';
-import { bindingRules } from '../../core/api/core/pod/binding-rules.ts';
-import { claimRules } from '../../core/api/core/volume/claim-rules.ts';
 import { componentStatusRules } from '../../core/api/core/component-status-rules.ts';
 import { configMapRules } from '../../core/api/core/config-map-rules.ts';
-import { endpointsRules } from '../../core/api/core/service/endpoints-rules.ts';
 import { eventRules } from '../../core/api/core/event-rules.ts';
 import { limitRangeRules } from '../../core/api/core/limit-range-rules.ts';
 import { namespaceRules } from '../../core/api/core/namespace-rules.ts';
 import { nodeRules } from '../../core/api/core/node/node-rules.ts';
-import { persistentVolumeRules } from '../../core/api/core/volume/persistent-volume-rules.ts';
+import { bindingRules } from '../../core/api/core/pod/binding-rules.ts';
 import { podRules } from '../../core/api/core/pod/pod-rules.ts';
 import {
   podTemplateRules,
@@ -40,7 +37,10 @@ import {
 import { resourceQuotaRules } from '../../core/api/core/resource-quota-rules.ts';
 import { secretRules } from '../../core/api/core/secret-rules.ts';
 import { serviceAccountRules } from '../../core/api/core/service-account-rules.ts';
+import { endpointsRules } from '../../core/api/core/service/endpoints-rules.ts';
 import { serviceRules } from '../../core/api/core/service/service-rules.ts';
+import { claimRules } from '../../core/api/core/volume/claim-rules.ts';
+import { persistentVolumeRules } from '../../core/api/core/volume/persistent-volume-rules.ts';
 import { endpointSliceRules } from '../../core/api/discovery/endpoint-slice-rules.ts';
 import { eventsV1EventRules } from '../../core/api/events/event-rules.ts';
 import { flowSchemaRules, priorityLevelRules } from '../../core/api/flowcontrol/flow-rules.ts';

@@ -3,8 +3,8 @@ import { request as httpsRequest } from 'node:https';
 import { PassThrough } from 'node:stream';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { configMaps, pods } from '../../core/api/resources.ts';
 import { notFound } from '../../core/api/meta/status-error.ts';
+import { configMaps, pods } from '../../core/api/resources.ts';
 import {
   asSynthesizedObject,
   type ApiRequest,

@@ -12,8 +12,8 @@ import type { EndpointSlice, Pod, Service } from '../../core/api/generated/types
 import { endpointSlices, pods, services } from '../../core/api/resources.ts';
 import type { Store } from '../storage/store.ts';
 import type { NodeDialer, OutsideDialer } from './dialers.ts';
-import { getObject, listObjects } from './registry/object-store.ts';
 import type { ExtraCaSource } from './identity/trust.ts';
+import { getObject, listObjects } from './registry/object-store.ts';
 
 export interface ServiceNetwork {
   readonly store: Store;

@@ -4,17 +4,16 @@ import { parseExact } from '../../core/api/meta/exact-json.ts';
 import type { UserInfo } from './api-request.ts';
 import type { Attributes } from './authorization/attributes.ts';
 import { requireAllowed, type Authorizer } from './authorization/authorizer.ts';
-import { hashedDocument } from './discovery/discovery.ts';
-import type { Discovery, DiscoveryDocument } from './discovery/discovery.ts';
-import type { HttpExchange } from './wire/exchange.ts';
+import { hashedDocument, type Discovery, type DiscoveryDocument } from './discovery/discovery.ts';
 import { healthReply, type HealthChecks } from './health.ts';
+import { isOpenIdPath, sendOpenId, type TokenKeys } from './identity/openid.ts';
 import type { Metrics } from './metrics.ts';
 import type { OpenApi } from './openapi/openapi.ts';
-import { isOpenIdPath, sendOpenId, type TokenKeys } from './identity/openid.ts';
-import { requireMediaType } from './wire/negotiation.ts';
-import { send, sendJson, sendText } from './wire/reply.ts';
 import { methodNotAllowed } from './request-info.ts';
 import type { VersionInfo } from './version.ts';
+import type { HttpExchange } from './wire/exchange.ts';
+import { requireMediaType } from './wire/negotiation.ts';
+import { send, sendJson, sendText } from './wire/reply.ts';
 
 export interface SystemPathsOptions {
   readonly discovery: Discovery;

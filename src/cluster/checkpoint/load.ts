@@ -11,6 +11,7 @@ import {
 import { basename, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { wantsContainer } from '../host/container/wants-container.ts';
 import {
   createDataDirectory,
@@ -20,12 +21,12 @@ import {
 import { assertNoForeignFiles } from '../host/directory/directory-mark.ts';
 import { markDirectory, releaseDirectory } from '../host/directory/directory-owner.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
+import { markNewCluster } from '../host/directory/working-directories.ts';
 import { clusterLocationArguments } from '../host/lifecycle/cluster-location.ts';
 import { readLastStart, rememberOptions } from '../host/lifecycle/last-options.ts';
 import { assertNotRootCluster } from '../host/lifecycle/root-cluster.ts';
 import { takeDirectory } from '../host/lifecycle/take-directory.ts';
 import type { UpOptions } from '../host/lifecycle/up-options.ts';
-import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { importedLogPath } from '../storage/copy-store.ts';
 import { BodyReader, type ByteRange } from './body-reader.ts';
 import { openCheckpoint, readPart, verifyBody, type Checkpoint } from './checkpoint-file.ts';
@@ -33,7 +34,6 @@ import { hasStore, memoryStoreError, containerUnsupportedError } from './local-c
 import { optionsAfterLoad, savedOptions } from './plan/saved-options.ts';
 import { removeTree, withStaging, type Staging } from './staging.ts';
 import { unpackDisks } from './unpack-disks.ts';
-import { markNewCluster } from '../host/directory/working-directories.ts';
 
 export interface LoadOptions {
   readonly dataDir: string;

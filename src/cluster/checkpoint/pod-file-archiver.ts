@@ -1,7 +1,7 @@
 // Archives, unpacks and deletes files that pods own. A non-root user can do this only in a user
 // namespace with the same ID mapping as the cluster's.
-import { closeSync, openSync } from 'node:fs';
 import { once } from 'node:events';
+import { closeSync, openSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { DataDirectory } from '../host/directory/data-directory.ts';

@@ -1,5 +1,6 @@
 // Turns a copy of a running cluster's store into the store of an independent cluster that has not
 // started yet. Opening the copy also verifies that it is intact.
+import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { LINK_LABEL, LINK_NAMESPACE } from '../../core/api/multicluster/link-secret.ts';
@@ -7,16 +8,15 @@ import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { daemonSets } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, pods, replicaSets, secrets, statefulSets } from '../../core/api/resources.ts';
-import { changeIfExists, listObjects } from '../apiserver/registry/object-store.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
+import { changeIfExists, listObjects } from '../apiserver/registry/object-store.ts';
 import { markStoredPodsForShutdown } from '../host/lifecycle/announce-shutdown.ts';
 import { lockIdentities } from '../host/process/known-process.ts';
 import { createDiskStore } from '../storage/disk-store.ts';
 import type { Store } from '../storage/store.ts';
 import { podMarkedNotReady, workloadNotReady } from './plan/not-ready.ts';
-import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 
 const WORKLOADS = [
   statefulSets,

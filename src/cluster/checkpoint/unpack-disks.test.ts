@@ -4,9 +4,9 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { notInstalled, skipFor } from '../node/runtime/skip-reasons.fixture.ts';
 import { BodyReader, type ByteRange } from './body-reader.ts';
 import { unpackDisks } from './unpack-disks.ts';
-import { notInstalled, skipFor } from '../node/runtime/skip-reasons.fixture.ts';
 
 const MIB = 2 ** 20;
 const HEADER = Buffer.from('what comes before the archive');

@@ -1,7 +1,7 @@
 // The settings that kube-apiserver's flags can change when Ordinal runs in its place.
+import type { KeyedCertificate } from '../../core/pki/certificate-authority.ts';
 import type { ApiHandler, UserInfo } from '../apiserver/api-request.ts';
 import type { AuthorizationMode } from '../apiserver/authorization/authorizer.ts';
-import type { KeyedCertificate } from '../../core/pki/certificate-authority.ts';
 
 export interface ApiServerSettings {
   /**

@@ -1,48 +1,9 @@
 // Creates the controllers of the embedded cluster by name. Part of the composition root.
-import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
-import { createCsrCleanerController } from '../controllers/certificates/cleaner-controller.ts';
-import type { SignCertificate } from '../controllers/certificates/signing-controller.ts';
-import { createClusterRoleAggregationController } from '../controllers/clusterroleaggregation/clusterroleaggregation-controller.ts';
-import { createDisruptionController } from '../controllers/disruption/disruption-controller.ts';
-import { createEndpointsController } from '../controllers/endpointslice/endpoints-controller.ts';
-import { createEndpointSliceController } from '../controllers/endpointslice/endpointslice-controller.ts';
-import { createEndpointSliceMirroringController } from '../controllers/endpointslicemirroring/endpointslicemirroring-controller.ts';
-import { createEphemeralVolumeController } from '../controllers/ephemeralvolume/ephemeral-volume-controller.ts';
-import { createGarbageCollector } from '../controllers/garbagecollector/garbagecollector-controller.ts';
-import { createPersistentVolumeController } from '../controllers/persistentvolume/persistentvolume-controller.ts';
-import { createResourceQuotaController } from '../controllers/resourcequota/resourcequota-controller.ts';
-import type { FaultBackend } from '../faults/fault-backend.ts';
-import { createFaultController } from '../faults/breakage-controller.ts';
-import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
-import { createNamespaceController } from '../controllers/namespace/namespace-controller.ts';
-import {
-  createNodeLifecycleController,
-  type NodeMonitorPeriods,
-} from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
-import { createPodGcController } from '../controllers/podgc/podgc-controller.ts';
-import { createRootCaController } from '../controllers/rootca/rootca-controller.ts';
-import { createScheduler } from '../controllers/scheduler/scheduler.ts';
-import { createServiceAccountController } from '../controllers/serviceaccount/serviceaccount-controller.ts';
-import {
-  createTokensController,
-  type TokensControllerOptions,
-} from '../controllers/serviceaccount/tokens-controller.ts';
-import { dividedSetsOverLinks } from '../../statefulset/controller/divided/over-links.ts';
-import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
-import type { MeasureVolumes } from '../../statefulset/controller/volumes/volume-watcher.ts';
-import type { GuardProgram } from '../../statefulset/controller/plan/snapshot.ts';
-import { ordinalSetKind } from '../../statefulset/controller/set-kind.ts';
-import { createStatefulSetController } from '../../statefulset/controller/statefulset-controller.ts';
-import { createTaintEvictionController } from '../controllers/tainteviction/tainteviction-controller.ts';
-import type { ServedTypes } from '../controllers/validatingadmissionpolicystatus/policy-status-controller.ts';
-import { createAttributesClassProtectionController } from '../controllers/volumeprotection/attributes-class-protection-controller.ts';
-import { createClaimProtectionController } from '../controllers/volumeprotection/claim-protection-controller.ts';
-import { createVolumeProtectionController } from '../controllers/volumeprotection/volume-protection-controller.ts';
-import type { SnapshotBackend } from '../controllers/volumesnapshot/snapshot-backend.ts';
-import { createVolumeSnapshotController } from '../controllers/volumesnapshot/volumesnapshot-controller.ts';
+import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 import type { PersistentVolume } from '../../core/api/generated/types.ts';
 import type { RuleContext } from '../../core/api/kind-rules.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import {
   cronJobs,
   daemonSets,
@@ -52,7 +13,6 @@ import {
   certificateSigningRequests,
   validatingPolicies,
 } from '../../core/api/other-resources.ts';
-import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, persistentVolumes, replicaSets } from '../../core/api/resources.ts';
 import { volumeGroupSnapshots } from '../../core/api/snapshot/group-snapshot-resources.ts';
@@ -66,8 +26,48 @@ import type {
 import type { LinkedClusters } from '../../core/client/linked-clusters.ts';
 import { loadWhenNeeded, type LoadTrigger } from '../../core/client/load-when-needed.ts';
 import type { RunInPod } from '../../core/workload/run-hook.ts';
+import { dividedSetsOverLinks } from '../../statefulset/controller/divided/over-links.ts';
+import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
+import type { GuardProgram } from '../../statefulset/controller/plan/snapshot.ts';
+import { ordinalSetKind } from '../../statefulset/controller/set-kind.ts';
+import { createStatefulSetController } from '../../statefulset/controller/statefulset-controller.ts';
+import type { MeasureVolumes } from '../../statefulset/controller/volumes/volume-watcher.ts';
+import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
+import { createCsrCleanerController } from '../controllers/certificates/cleaner-controller.ts';
+import type { SignCertificate } from '../controllers/certificates/signing-controller.ts';
+import { createClusterRoleAggregationController } from '../controllers/clusterroleaggregation/clusterroleaggregation-controller.ts';
+import { createDisruptionController } from '../controllers/disruption/disruption-controller.ts';
+import { createEndpointsController } from '../controllers/endpointslice/endpoints-controller.ts';
+import { createEndpointSliceController } from '../controllers/endpointslice/endpointslice-controller.ts';
+import { createEndpointSliceMirroringController } from '../controllers/endpointslicemirroring/endpointslicemirroring-controller.ts';
+import { createEphemeralVolumeController } from '../controllers/ephemeralvolume/ephemeral-volume-controller.ts';
+import { createGarbageCollector } from '../controllers/garbagecollector/garbagecollector-controller.ts';
+import { createNamespaceController } from '../controllers/namespace/namespace-controller.ts';
+import {
+  createNodeLifecycleController,
+  type NodeMonitorPeriods,
+} from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
+import { createPersistentVolumeController } from '../controllers/persistentvolume/persistentvolume-controller.ts';
+import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
+import { createPodGcController } from '../controllers/podgc/podgc-controller.ts';
+import { createResourceQuotaController } from '../controllers/resourcequota/resourcequota-controller.ts';
+import { createRootCaController } from '../controllers/rootca/rootca-controller.ts';
+import { createScheduler } from '../controllers/scheduler/scheduler.ts';
+import { createServiceAccountController } from '../controllers/serviceaccount/serviceaccount-controller.ts';
+import {
+  createTokensController,
+  type TokensControllerOptions,
+} from '../controllers/serviceaccount/tokens-controller.ts';
+import { createTaintEvictionController } from '../controllers/tainteviction/tainteviction-controller.ts';
+import type { ServedTypes } from '../controllers/validatingadmissionpolicystatus/policy-status-controller.ts';
+import { createAttributesClassProtectionController } from '../controllers/volumeprotection/attributes-class-protection-controller.ts';
+import { createClaimProtectionController } from '../controllers/volumeprotection/claim-protection-controller.ts';
+import { createVolumeProtectionController } from '../controllers/volumeprotection/volume-protection-controller.ts';
+import type { SnapshotBackend } from '../controllers/volumesnapshot/snapshot-backend.ts';
+import { createVolumeSnapshotController } from '../controllers/volumesnapshot/volumesnapshot-controller.ts';
+import { createFaultController } from '../faults/breakage-controller.ts';
+import type { FaultBackend } from '../faults/fault-backend.ts';
 import { SEPARATELY_STARTED_CONTROLLERS, type OWN_CONTROLLERS } from './controller-names.ts';
-import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 
 export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | 'emulatedVersion'> {
   /** The root CA certificate in PEM, which is published to all namespaces. */

@@ -1,11 +1,13 @@
 // Puts the API server of the embedded control plane together: its handler, and its listeners.
 import type { RuleContext } from '../../core/api/kind-rules.ts';
-import { metricsResources } from '../../core/api/metrics/metrics-resources.ts';
 import { notFound, statusError } from '../../core/api/meta/status-error.ts';
+import { metricsResources } from '../../core/api/metrics/metrics-resources.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { mistakesPolicy } from '../../core/api/ordinal/mistakes-policy.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources, nodes, pods } from '../../core/api/resources.ts';
+import type { MetricRegistry } from '../../core/base/metric-registry.ts';
+import type { NodeConnection } from '../../core/base/node-connection.ts';
 import { createAggregation, type Aggregation } from '../apiserver/aggregation/aggregation.ts';
 import { createApiHandler, DEFAULT_CLUSTER_IP_RANGE } from '../apiserver/api-handler.ts';
 import { MASTERS_GROUP, type ApiHandler, type UserInfo } from '../apiserver/api-request.ts';
@@ -34,8 +36,6 @@ import type { ContinueTokenExpiry } from '../apiserver/registry/expire-continue-
 import { getObject } from '../apiserver/registry/object-store.ts';
 import { createServer, type ListenAddress } from '../apiserver/server.ts';
 import { versionInfo } from '../apiserver/version.ts';
-import type { MetricRegistry } from '../../core/base/metric-registry.ts';
-import type { NodeConnection } from '../../core/base/node-connection.ts';
 import type { Store } from '../storage/store.ts';
 import { warnOnce, type ApiServerSettings } from './api-server-settings.ts';
 import type { MachineSettings } from './machines.ts';

@@ -1,6 +1,8 @@
 // Creates the objects that users expect once `ordinal up` is ready, and that upstream leaves to
 // installers. Part of the composition root.
 import { crc32 } from 'node:zlib';
+import { gatewayDefinitions } from '../../core/api/gateway/gateway-definitions.ts';
+import { GATEWAY_GROUP, gatewayClasses } from '../../core/api/gateway/gateway-resources.ts';
 import type {
   ClusterRole,
   CustomResourceDefinition,
@@ -8,15 +10,13 @@ import type {
   StorageClass,
 } from '../../core/api/generated/types.ts';
 import { keyOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { gatewayDefinitions } from '../../core/api/gateway/gateway-definitions.ts';
-import { GATEWAY_GROUP, gatewayClasses } from '../../core/api/gateway/gateway-resources.ts';
 import { multiClusterDefinitions } from '../../core/api/multicluster/service-definitions.ts';
 import { MULTICLUSTER_GROUP } from '../../core/api/multicluster/service-resources.ts';
 import { OWN_INGRESS_CLASS, ownGatewayClass } from '../../core/api/networking/own-classes.ts';
-import { customResourceDefinitions, ingressClasses } from '../../core/api/other-resources.ts';
 import { aggregatedRoles } from '../../core/api/ordinal/aggregated-roles.ts';
 import { ordinalSetDefinition } from '../../core/api/ordinal/ordinalset-definition.ts';
+import { customResourceDefinitions, ingressClasses } from '../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   clusterRoles,
   endpointSlices,
@@ -32,14 +32,14 @@ import {
   type VolumeSnapshotClass,
 } from '../../core/api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER, WORLD_WRITABLE } from '../../core/api/storage/volume-disk.ts';
+import { formatTime } from '../../core/base/pure/time.ts';
+import type { Client } from '../../core/client/client.ts';
 import {
   createBundledObject,
   type BundledObjectOptions,
 } from '../apiserver/defaults/create-bundled-object.ts';
 import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
 import { listObjects } from '../apiserver/registry/object-store.ts';
-import { formatTime } from '../../core/base/pure/time.ts';
-import type { Client } from '../../core/client/client.ts';
 import { ADMIN_USER_AGENT } from './in-process-transport.ts';
 import { dnsObjects } from './network.ts';
 

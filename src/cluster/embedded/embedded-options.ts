@@ -1,9 +1,9 @@
 // The options of the embedded cluster.
-import type { CertificateFiles } from '../apiserver/identity/certificates.ts';
 import type { Client } from '../../core/client/client.ts';
+import type { GuardProgram } from '../../statefulset/controller/plan/snapshot.ts';
+import type { CertificateFiles } from '../apiserver/identity/certificates.ts';
 import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
 import type { SnapshotBackend } from '../controllers/volumesnapshot/snapshot-backend.ts';
-import type { GuardProgram } from '../../statefulset/controller/plan/snapshot.ts';
 import type { ApiOptions } from './create-api.ts';
 import { type HttpSettings } from './http-routing.ts';
 import { type LinkSettings } from './links.ts';

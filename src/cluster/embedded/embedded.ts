@@ -1,32 +1,32 @@
 // The composition root: joins the store, the API server and DNS in one process.
 // finish-cluster-startup.ts adds the controllers and the nodes. Every part sees the others only
 // through the API server.
+import { MetricRegistry } from '../../core/base/metric-registry.ts';
+import type { NodeConnection } from '../../core/base/node-connection.ts';
+import { stopAll, type Runnable } from '../../core/base/runnable.ts';
+import type { Client } from '../../core/client/client.ts';
+import type { ControllerContext } from '../../core/client/controller-context.ts';
+import { createClient } from '../../core/client/create-client.ts';
+import { createInformerFactory } from '../../core/client/informer-factory.ts';
 import {
   MASTERS_GROUP,
   type ApiHandler,
   type UserInfo,
   SERVER_STARTUP_USER,
 } from '../apiserver/api-request.ts';
-import { ensureCertificates, type Certificates } from '../apiserver/identity/certificates.ts';
 import type { HealthChecks } from '../apiserver/health.ts';
-import type { NodeConnection } from '../../core/base/node-connection.ts';
-import { expireEvents } from '../apiserver/registry/expire-events.ts';
+import { ensureCertificates, type Certificates } from '../apiserver/identity/certificates.ts';
 import { expireContinueTokens } from '../apiserver/registry/expire-continue-tokens.ts';
+import { expireEvents } from '../apiserver/registry/expire-events.ts';
 import type { ApiServer } from '../apiserver/server.ts';
 import { createPeriodicTasks } from '../apiserver/upkeep.ts';
 import { versionInfo, type VersionInfo } from '../apiserver/version.ts';
-import { MetricRegistry } from '../../core/base/metric-registry.ts';
-import { stopAll, type Runnable } from '../../core/base/runnable.ts';
-import type { Client } from '../../core/client/client.ts';
-import type { ControllerContext } from '../../core/client/controller-context.ts';
-import { createClient } from '../../core/client/create-client.ts';
-import { createInformerFactory } from '../../core/client/informer-factory.ts';
-import { createApi, createApiServer, type Api } from './create-api.ts';
-import { finishClusterStartup, type ClusterCore } from './finish-cluster-startup.ts';
-import type { EmbeddedOptions } from './embedded-options.ts';
-import { createDns } from './network.ts';
-import { createInProcessTransport, ADMIN_USER_AGENT } from './in-process-transport.ts';
 import type { Store } from '../storage/store.ts';
+import { createApi, createApiServer, type Api } from './create-api.ts';
+import type { EmbeddedOptions } from './embedded-options.ts';
+import { finishClusterStartup, type ClusterCore } from './finish-cluster-startup.ts';
+import { createInProcessTransport, ADMIN_USER_AGENT } from './in-process-transport.ts';
+import { createDns } from './network.ts';
 
 export interface Embedded {
   /** The API server's URL, such as `https://127.0.0.1:6443`. */

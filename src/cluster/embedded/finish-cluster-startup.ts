@@ -1,32 +1,32 @@
 // Adds the default objects, the bundled CRDs, the controllers and the kubelets to a started API
 // server. Part of the composition root.
 import { builtinResources } from '../../core/api/resources.ts';
-import { bootstrapPolicy } from '../apiserver/authorization/bootstrap-policy.ts';
+import type { NodeConnection } from '../../core/base/node-connection.ts';
+import type { Runnable } from '../../core/base/runnable.ts';
+import type { Client } from '../../core/client/client.ts';
+import type { ControllerContext } from '../../core/client/controller-context.ts';
 import {
   registerBuiltinApiServices,
   registerCrdApiServices,
 } from '../apiserver/api-services/register-services.ts';
+import { bootstrapPolicy } from '../apiserver/authorization/bootstrap-policy.ts';
+import { bootstrapObjects, type BootstrapOptions } from '../apiserver/bootstrap.ts';
 import { loadSchemaCompilers } from '../apiserver/custom-resources/load-schema-compilers.ts';
 import { bootstrapDefaults } from '../apiserver/defaults/bootstrap-defaults.ts';
-import { bootstrapObjects, type BootstrapOptions } from '../apiserver/bootstrap.ts';
-import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { createCertificateSigner } from '../apiserver/identity/certificate-signer.ts';
-import { createServiceRepair } from '../apiserver/service-repair.ts';
+import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { KubeletPorts } from '../apiserver/kubelet/kubelet-ports.ts';
-import type { NodeConnection } from '../../core/base/node-connection.ts';
 import { firstAddressOf } from '../apiserver/registry/ip-range.ts';
-import type { Runnable } from '../../core/base/runnable.ts';
-import type { Client } from '../../core/client/client.ts';
+import { relocateVolumes } from '../apiserver/registry/relocate-volumes.ts';
+import { createServiceRepair } from '../apiserver/service-repair.ts';
 import { createAvailabilityController } from '../controllers/apiserviceavailability/availability-controller.ts';
-import { clusterIpRangeOf, type Api } from './create-api.ts';
 import { createControllers } from './controllers.ts';
+import { clusterIpRangeOf, type Api } from './create-api.ts';
 import { createDefaultObjects, bundledCrdsFor, updateBundledCrd } from './defaults.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
-import { createIngress } from './http-routing.ts';
 import { measureVolumesViaNodes, runInPodViaNodes } from './hooks.ts';
-import { applyNodeLabelsAndTaints } from './node-labels-and-taints.ts';
+import { createIngress } from './http-routing.ts';
 import { createLinks } from './links.ts';
-import { createServiceProxying, createNetworkPolicyEnforcement } from './network.ts';
 import {
   createExclusiveDiskAttacher,
   machineFaultBackend,
@@ -34,11 +34,10 @@ import {
   createMachines,
   type MachineParts,
 } from './machines.ts';
+import { createServiceProxying, createNetworkPolicyEnforcement } from './network.ts';
+import { applyNodeLabelsAndTaints } from './node-labels-and-taints.ts';
 import { markAbsentNodesNotReady, labelControlPlane } from './nodes.ts';
 import { createOperators } from './operators.ts';
-import { relocateVolumes } from '../apiserver/registry/relocate-volumes.ts';
-
-import type { ControllerContext } from '../../core/client/controller-context.ts';
 
 /** The components that embedded.ts has created. */
 export interface ClusterCore {

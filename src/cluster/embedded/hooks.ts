@@ -1,11 +1,11 @@
 // Lets the OrdinalSet controller run hooks and measure volume usage through the embedded kubelets.
 // Part of the composition root.
 import type { Readable } from 'node:stream';
-import type { NodeConnection } from '../../core/base/node-connection.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
+import type { NodeConnection } from '../../core/base/node-connection.ts';
+import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../../core/workload/run-hook.ts';
 import { fullerLevelOf } from '../../statefulset/controller/plan/volumes/fill-level.ts';
 import type { MeasureVolumes } from '../../statefulset/controller/volumes/volume-watcher.ts';
-import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../../core/workload/run-hook.ts';
 
 export function runInPodViaNodes(connections: ReadonlyMap<string, NodeConnection>): RunInPod {
   return async (pod, { command, container = pod.spec?.containers[0]?.name ?? '' }, signal) => {

@@ -1,19 +1,19 @@
 // The API server as a function call: the same requests through the same handlers, without a socket
 // and without JSON. Part of the composition root, because it joins two modules.
 import { setMaxListeners } from 'node:events';
-import type { ApiHandler, ApiRequest, ApiResponse, UserInfo } from '../apiserver/api-request.ts';
-import { isResourcePath, resourceNotServed } from '../apiserver/request-info.ts';
-import type { VersionInfo } from '../apiserver/version.ts';
+import type { Json, JsonObject } from '../../core/api/meta/object.ts';
 import { statusError } from '../../core/api/meta/status-error.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
-import type { Json, JsonObject } from '../../core/api/meta/object.ts';
 import type {
   Transport,
   TransportRequest,
   WatchHandler,
   WatchStream,
 } from '../../core/client/transport.ts';
+import type { ApiHandler, ApiRequest, ApiResponse, UserInfo } from '../apiserver/api-request.ts';
+import { isResourcePath, resourceNotServed } from '../apiserver/request-info.ts';
+import type { VersionInfo } from '../apiserver/version.ts';
 
 export interface InProcessTransportOptions {
   readonly handler: ApiHandler;

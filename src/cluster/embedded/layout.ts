@@ -1,8 +1,8 @@
 // The settings of a cluster's configuration file that are not options of `up`.
 import type { Taint } from '../../core/api/generated/types.ts';
 import type { AdmissionSettings } from '../apiserver/admission/admission-settings.ts';
-import type { NodeMount } from '../node/volume/node-mounts.ts';
 import type { PortMapping } from '../net/services/plan/map-ports.ts';
+import type { NodeMount } from '../node/volume/node-mounts.ts';
 
 export interface NodeLayout {
   readonly labels: Readonly<Record<string, string>>;

@@ -5,7 +5,6 @@ import { LINK_SECRETS, type Link } from '../../core/api/multicluster/link-secret
 import { serviceExports, serviceImports } from '../../core/api/multicluster/service-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { secrets } from '../../core/api/resources.ts';
-import type { OutsideDialer } from '../apiserver/dialers.ts';
 import { inSequence, type Runnable } from '../../core/base/runnable.ts';
 import type { ControllerContext } from '../../core/client/controller-context.ts';
 import {
@@ -14,11 +13,12 @@ import {
   type LinkedClusters,
 } from '../../core/client/linked-clusters.ts';
 import { loadWhenNeeded, lazyRunnable } from '../../core/client/load-when-needed.ts';
-import type { LinkTransport } from '../multicluster/link/link-transport.ts';
+import type { OutsideDialer } from '../apiserver/dialers.ts';
 import type {
   LinkController,
   LinkControllerOptions,
 } from '../multicluster/link/link-controller.ts';
+import type { LinkTransport } from '../multicluster/link/link-transport.ts';
 
 export interface LinkSettings {
   readonly dialOutside?: OutsideDialer | undefined;

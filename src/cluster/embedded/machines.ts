@@ -2,34 +2,32 @@
 // can partition it or turn it off. Part of the composition root.
 import { gitVersion } from '../../core/api/emulated-version.ts';
 import type { PersistentVolume, Pod } from '../../core/api/generated/types.ts';
-import { breakagesOf, NOT_RUNNING } from '../../core/api/ordinal/breakage.ts';
-import { uidOf } from '../../core/api/meta/object.ts';
 import type { RuleContext } from '../../core/api/kind-rules.ts';
+import { uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import { breakagesOf, NOT_RUNNING } from '../../core/api/ordinal/breakage.ts';
 import { nodes, pods } from '../../core/api/resources.ts';
-import type { ApiHandler } from '../apiserver/api-request.ts';
-import { nodeUser } from '../apiserver/authorization/node-identity.ts';
-import type { NodeConnection } from '../../core/base/node-connection.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
+import type { NodeConnection } from '../../core/base/node-connection.ts';
 import type { Random } from '../../core/base/random.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
-import {
-  createPartitionableTransport,
-  type PartitionableTransport,
-} from '../../core/client/partitionable-transport.ts';
 import type { Client } from '../../core/client/client.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createInformerFactory } from '../../core/client/informer-factory.ts';
 import type { InformerFactory } from '../../core/client/informer.ts';
+import {
+  createPartitionableTransport,
+  type PartitionableTransport,
+} from '../../core/client/partitionable-transport.ts';
 import type { Transport } from '../../core/client/transport.ts';
-import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
+import type { ApiHandler } from '../apiserver/api-request.ts';
+import { nodeUser } from '../apiserver/authorization/node-identity.ts';
 import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
+import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
 import type { FaultBackend, NodeFault } from '../faults/fault-backend.ts';
 import { assertPowerLossSupported } from '../faults/power-loss-support.ts';
-import { CLUSTER_DOMAIN, type ClusterNetworkOptions } from './network.ts';
-import { createInProcessTransport } from './in-process-transport.ts';
 import { abortableConnection } from '../node/abortable-connection.ts';
 import type { ImageService } from '../node/image/image-service.ts';
 import type { KubeletSettings, NodeAgent, NodeAgentOptions } from '../node/kubelet.ts';
@@ -39,6 +37,8 @@ import { diskHoldersOf } from '../node/volume/disk-holders.ts';
 import { dropMemoryVolumes } from '../node/volume/drop-memory-volumes.ts';
 import type { VolumeDisks } from '../node/volume/volume-disks.ts';
 import { linkedVolumes } from '../node/volume/volume-users.ts';
+import { createInProcessTransport } from './in-process-transport.ts';
+import { CLUSTER_DOMAIN, type ClusterNetworkOptions } from './network.ts';
 
 export interface EmbeddedNode {
   readonly name: string;

@@ -10,16 +10,16 @@ import type { InformerFactory } from '../../core/client/informer.ts';
 import type { ZoneMirror } from '../net/dns/cluster-dns.ts';
 import type { Forwarder } from '../net/dns/forwarder.ts';
 import type { DnsListener, DnsServer } from '../net/dns/server.ts';
-import type { DnsSettings } from '../node/plan/pod-dns.ts';
-import {
-  DNS_SERVICE_ADDRESS,
-  KUBERNETES_SERVICE_ADDRESS,
-} from '../node/runtime/cluster-network.ts';
 import type {
   PolicyEnforcer,
   NetworkPolicyController,
 } from '../net/policy/network-policy-controller.ts';
 import type { TrafficSubscriber } from '../net/services/traffic-feeder.ts';
+import type { DnsSettings } from '../node/plan/pod-dns.ts';
+import {
+  DNS_SERVICE_ADDRESS,
+  KUBERNETES_SERVICE_ADDRESS,
+} from '../node/runtime/cluster-network.ts';
 import type { ClusterLayout } from './layout.ts';
 
 export const CLUSTER_DOMAIN = 'cluster.local';

@@ -3,12 +3,12 @@
 // the composition root.
 import { defineResource } from '../../core/api/define-resource.ts';
 import type { CustomResourceDefinition } from '../../core/api/generated/types.ts';
-import type { Certificates } from '../apiserver/identity/certificates.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import type { ControllerContext } from '../../core/client/controller-context.ts';
 import { loadWhenNeeded } from '../../core/client/load-when-needed.ts';
+import type { Certificates } from '../apiserver/identity/certificates.ts';
 
 export interface EmbeddedOperator {
   readonly name: string;

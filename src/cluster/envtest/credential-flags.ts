@@ -2,14 +2,14 @@
 import { createPrivateKey, createPublicKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { UserInfo } from '../apiserver/api-request.ts';
+import { errorMessage } from '../../core/base/errors.ts';
 import {
   issueServer,
   makeAuthority,
   type KeyedCertificate,
 } from '../../core/pki/certificate-authority.ts';
+import type { UserInfo } from '../apiserver/api-request.ts';
 import { SERVER_NAMES } from '../apiserver/identity/certificates.ts';
-import { errorMessage } from '../../core/base/errors.ts';
 import type { ApiServerSettings } from '../embedded/api-server-settings.ts';
 import { flagError, readFlagFile, type Flags } from './flags.ts';
 

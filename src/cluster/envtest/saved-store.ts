@@ -8,8 +8,12 @@ import type { Logger } from '../../core/base/logger.ts';
 import { lockIdentities } from '../host/process/known-process.ts';
 import { lockDirectory, type DirectoryLock } from '../storage/directory-lock.ts';
 import { RevisionedStore } from '../storage/revisioned-store.ts';
-import { EMPTY_HEAD } from '../storage/store-engine.ts';
-import type { StoreContents, StoreEngine, StoreRecord } from '../storage/store-engine.ts';
+import {
+  EMPTY_HEAD,
+  type StoreContents,
+  type StoreEngine,
+  type StoreRecord,
+} from '../storage/store-engine.ts';
 import type { Store } from '../storage/store.ts';
 
 const FORMAT = 1;

@@ -5,8 +5,13 @@ import type {
   PersistentVolumeClaim,
   Pod,
 } from '../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, splitKey } from '../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  splitKey,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
 import { isNotFound } from '../../core/api/meta/status-error.ts';
 import {
   breakageAnnotation,

@@ -3,9 +3,9 @@
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import type { DnsRecord } from './dns/plan/record.ts';
+import type { EgressAccessPolicy } from './egress/plan/access.ts';
 import type { TrafficPlan } from './services/plan/traffic.ts';
 import type { TrafficByOwner } from './services/traffic-feeder.ts';
-import type { EgressAccessPolicy } from './egress/plan/access.ts';
 
 /** The full configuration. Its DNS records and Service traffic replace all earlier ones. */
 export interface NetworkConfig {

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import { abortableConnection } from './abortable-connection.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
+import { abortableConnection } from './abortable-connection.ts';
 
 const POD = { namespace: 'default', pod: 'web-0' };
 

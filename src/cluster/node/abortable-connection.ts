@@ -1,7 +1,7 @@
 // Wraps a kubelet connection, so that its open streams close when the node disconnects.
 import { addAbortSignal, type Stream } from 'node:stream';
-import { unlessAborted } from '../../core/client/abort.ts';
 import type { NodeConnection, RemoteProcess } from '../../core/base/node-connection.ts';
+import { unlessAborted } from '../../core/client/abort.ts';
 
 export function abortableConnection(
   broken: AbortSignal,

@@ -16,15 +16,15 @@ import { pods } from '../../core/api/resources.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
-import { readLog } from './logs/read-log.ts';
 import type {
   ContainerAddress,
   NodeConnection,
   RemoteProcess,
   StorageUsage,
 } from '../../core/base/node-connection.ts';
-import type { ContainerRuntime, ContainerStatus } from './runtime/runtime.ts';
+import { readLog } from './logs/read-log.ts';
 import { connectTo } from './runtime/connect-to.ts';
+import type { ContainerRuntime, ContainerStatus } from './runtime/runtime.ts';
 import { UsageMeter, type UsageMeterOptions } from './usage-meter.ts';
 
 export interface ConnectionOptions {

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 import type { Container, Pod, VolumeMount } from '../../core/api/generated/types.ts';
 import { parseQuantity, quantityMillis, quantityToNumber } from '../../core/api/meta/quantity.ts';
 import { errorMessage } from '../../core/base/errors.ts';
@@ -20,7 +21,6 @@ import type {
 } from './runtime/runtime.ts';
 import { resolveSubPath } from './volume/sub-path.ts';
 import type { MountedVolume, MountedVolumes } from './volume/volume-manager.ts';
-import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 
 export interface ContainerConfigInput {
   readonly pod: Pod;

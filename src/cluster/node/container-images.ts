@@ -1,5 +1,6 @@
 // Provides the images of a node's containers: decides with plan/choose-root.ts, pulls missing ones,
 // and records a kubelet's events.
+import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 import type { Container, ImageVolumeSource, Pod, Secret } from '../../core/api/generated/types.ts';
 import { goDurationText } from '../../core/api/meta/go-duration.ts';
 import { namespaceOf, uidOf } from '../../core/api/meta/object.ts';
@@ -22,7 +23,6 @@ import {
 import type { ImageState } from './plan/pod-snapshot.ts';
 import type { PodEvents } from './pod-events.ts';
 import type { ObjectReader } from './volume/object-reader.ts';
-import { HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 
 /**
  * The root file system of a container: an image or, if `image` is undefined, the host's own files.

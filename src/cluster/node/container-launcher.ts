@@ -2,6 +2,7 @@
 import { chmod, mkdir, stat, writeFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { dirname } from 'node:path';
+import { HOST_FALLBACK_ID, IMAGE_NOT_USED } from '../../core/api/core/pod/host-programs.ts';
 import type {
   Container,
   EphemeralContainer,
@@ -19,8 +20,12 @@ import type { NodeImage } from './image/image-service.ts';
 import type { NodeLogs } from './logs/node-logs.ts';
 import { unwritableFolderMessage, mayWrite, writtenHostPaths } from './plan/closed-folders.ts';
 import { containerUser, type UserDefaults } from './plan/container-user.ts';
-import { ConfigError, containerEnvironment, environmentReferences } from './plan/environment.ts';
-import type { EnvironmentSources } from './plan/environment.ts';
+import {
+  ConfigError,
+  containerEnvironment,
+  environmentReferences,
+  type EnvironmentSources,
+} from './plan/environment.ts';
 import type { DownwardApiValues } from './plan/field-ref.ts';
 import { hiddenClaimWarnings } from './plan/hidden-claims.ts';
 import { groupsOf, imageUser } from './plan/image-user.ts';
@@ -34,7 +39,6 @@ import type { ContainerConfig, ContainerRuntime, ContainerStatus } from './runti
 import type { ObjectReader } from './volume/object-reader.ts';
 import { readVolumeFile } from './volume/volume-file.ts';
 import type { MountedVolumes } from './volume/volume-manager.ts';
-import { HOST_FALLBACK_ID, IMAGE_NOT_USED } from '../../core/api/core/pod/host-programs.ts';
 
 export interface LauncherOptions {
   readonly runtime: ContainerRuntime;

@@ -1,7 +1,6 @@
 // Reads the host files that affect how pods are configured: resolver settings and user accounts.
 import { readTextOrEmpty } from '../../core/base/read-or-empty.ts';
-import { parseResolvConf } from './plan/pod-dns.ts';
-import type { DnsSettings } from './plan/pod-dns.ts';
+import { parseResolvConf, type DnsSettings } from './plan/pod-dns.ts';
 
 /** The host's resolver settings; empty if it has none. */
 export function hostDns(path = '/etc/resolv.conf'): DnsSettings {

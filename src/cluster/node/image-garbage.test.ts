@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ManualClock } from '../../core/base/manual-clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
+import { ManualClock } from '../../core/base/manual-clock.ts';
 import { ImageGarbageCollector } from './image-garbage.ts';
 
 test('under disk pressure, node events name the images that were removed and those that had to be kept', async () => {

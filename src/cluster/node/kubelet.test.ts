@@ -2,19 +2,19 @@
 import { appendFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Pod } from '../../core/api/generated/types.ts';
-import { OBJECT_MODIFIED, conflict } from '../../core/api/meta/status-error.ts';
 import { isConditionTrue } from '../../core/api/meta/conditions.ts';
+import { OBJECT_MODIFIED, conflict } from '../../core/api/meta/status-error.ts';
 import { configMaps, events, leases, nodes, pods } from '../../core/api/resources.ts';
+import { STATUS_DELAY_MS } from './status-manager.ts';
 import {
   AgentHarness,
-  NODE_NAME,
   isPodConditionTrue,
+  NODE_NAME,
   testContainer,
   testPod,
   until,
+  type AgentHarnessOptions,
 } from './testing/agent-harness.ts';
-import { STATUS_DELAY_MS } from './status-manager.ts';
-import type { AgentHarnessOptions } from './testing/agent-harness.ts';
 
 let harness: AgentHarness;
 

@@ -1,10 +1,9 @@
 // Runs a postStart or preStop handler: exec, httpGet or sleep.
-import { secondsToMs } from '../../core/api/meta/duration.ts';
 import type { Container, LifecycleHandler } from '../../core/api/generated/types.ts';
+import { secondsToMs } from '../../core/api/meta/duration.ts';
 import { sleep } from '../../core/base/clock.ts';
 import { httpGet, httpTarget } from './probe/http-request.ts';
-import { portNumber } from './probe/run-probe.ts';
-import type { ProbeDependencies } from './probe/run-probe.ts';
+import { portNumber, type ProbeDependencies } from './probe/run-probe.ts';
 
 export interface HookTarget {
   readonly container: Container;

@@ -1,6 +1,6 @@
 // Registers the node and keeps its object and its lease alive.
-import type { Lease, Node, NodeStatus, NodeSystemInfo } from '../../core/api/generated/types.ts';
 import { isExtendedResource } from '../../core/api/core/resource-list.ts';
+import type { Lease, Node, NodeStatus, NodeSystemInfo } from '../../core/api/generated/types.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
 import { uidOf } from '../../core/api/meta/object.ts';
 import {
@@ -11,12 +11,11 @@ import {
   StatusError,
 } from '../../core/api/meta/status-error.ts';
 import { leases, nodes } from '../../core/api/resources.ts';
-import { sleep, monotonicMs } from '../../core/base/clock.ts';
-import { formatMicroTime } from '../../core/base/pure/time.ts';
-import type { Clock } from '../../core/base/clock.ts';
+import { monotonicMs, sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import { KUBELET_PORT } from '../../core/base/node-connection.ts';
+import { formatMicroTime } from '../../core/base/pure/time.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { FreeSpaceReader } from './eviction-manager.ts';

@@ -2,11 +2,10 @@
 import { rm } from 'node:fs/promises';
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { uidOf } from '../../core/api/meta/object.ts';
-import { backoffMs } from '../../core/base/pure/backoff.ts';
-import { sleep, monotonicMs } from '../../core/base/clock.ts';
-import type { Clock } from '../../core/base/clock.ts';
+import { monotonicMs, sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
+import { backoffMs } from '../../core/base/pure/backoff.ts';
 import { limitsOf } from './container-config.ts';
 import { ContainerStartError } from './container-error.ts';
 import type { ContainerImages } from './container-images.ts';
@@ -14,13 +13,13 @@ import type { ContainerLauncher } from './container-launcher.ts';
 import { ContainerStop } from './container-stop.ts';
 import { runLifecycleHook } from './lifecycle-hook.ts';
 import type { DownwardApiValues } from './plan/field-ref.ts';
-import type { DnsContext } from './plan/pod-dns.ts';
 import type {
   ContainerResize,
   ContainerStart,
   ContainerStop as PlannedStop,
   PodActions,
 } from './plan/pod-actions.ts';
+import type { DnsContext } from './plan/pod-dns.ts';
 import { allContainers } from './plan/pod-snapshot.ts';
 import { RESTART_BACKOFF, restartDelays } from './plan/restart-backoff.ts';
 import type { PodDirectories } from './pod-directories.ts';

@@ -2,8 +2,7 @@
 import { sysctlName } from '../../core/api/core/pod/safe-sysctls.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { podDns, podHostname } from './plan/pod-dns.ts';
-import type { DnsContext } from './plan/pod-dns.ts';
+import { podDns, podHostname, type DnsContext } from './plan/pod-dns.ts';
 import type { PodSandboxConfig } from './runtime/runtime.ts';
 
 function sharedProcesses({ spec }: Pod): PodSandboxConfig['processes'] {

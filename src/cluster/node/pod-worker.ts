@@ -1,31 +1,28 @@
 // Syncs one pod after each change, one sync at a time: takes a snapshot, plans, and carries out the
 // actions. Stops and hooks run in the background, and report back.
-import { claimNameOf } from '../../core/api/core/volume/claims-of-pod.ts';
 import {
   isTerminatedByNodeShutdown,
   NODE_SHUTDOWN_POD_STATUS,
 } from '../../core/api/core/node/node-shutdown.ts';
+import { claimNameOf } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../core/api/meta/object.ts';
 import { monotonicMs, type Clock, type Timer } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
-import type { ContainerRuntime } from './runtime/runtime.ts';
 import { decidePod, type PodView } from './plan/decide-pod.ts';
-import type { PodAdmission } from './plan/update-pod-admission.ts';
-import { EVICTED, evictionOf } from './plan/storage-limits.ts';
-import { podLogName } from './plan/pod-snapshot.ts';
-import type { PodFailure } from './plan/pod-snapshot.ts';
-import { earliest } from './plan/pod-actions.ts';
-import type { ContainerWait } from './plan/pod-actions.ts';
-import type { PodEvents } from './pod-events.ts';
+import { earliest, type ContainerWait } from './plan/pod-actions.ts';
+import { podLogName, type PodFailure } from './plan/pod-snapshot.ts';
 import { allocationOf, allocationFromStatus, withAllocation } from './plan/resize.ts';
-import { PodRunner } from './pod-runner.ts';
-import type { PodRunnerOptions } from './pod-runner.ts';
+import { EVICTED, evictionOf } from './plan/storage-limits.ts';
+import type { PodAdmission } from './plan/update-pod-admission.ts';
+import type { PodEvents } from './pod-events.ts';
+import { PodRunner, type PodRunnerOptions } from './pod-runner.ts';
 import { PodState, type PodResult } from './pod-state.ts';
 import type { ProbeManager } from './probe/probe-manager.ts';
-import type { MountedClaimPath } from './usage-meter.ts';
+import type { ContainerRuntime } from './runtime/runtime.ts';
 import type { StatusManager } from './status-manager.ts';
+import type { MountedClaimPath } from './usage-meter.ts';
 
 export interface PodWorkerOptions extends Omit<PodRunnerOptions, 'poke' | 'report'> {
   readonly clock: Clock;

@@ -7,13 +7,12 @@ import type { Pod } from '../../core/api/generated/types.ts';
 import { configMaps, pods, secrets } from '../../core/api/resources.ts';
 import { sleep, systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
+import type { LogOptions } from '../../core/base/node-connection.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createInformerFactory } from '../../core/client/informer-factory.ts';
 import { createFakeApi } from '../../core/client/testing/fake-api.ts';
-import { createNodeAgent } from './kubelet.ts';
-import type { NodeAgent } from './kubelet.ts';
-import type { LogOptions } from '../../core/base/node-connection.ts';
+import { createNodeAgent, type NodeAgent } from './kubelet.ts';
 import { createProcessRuntime } from './runtime/process/process-runtime.ts';
 import { NODE_NAME, isPodConditionTrue, testContainer, testPod } from './testing/agent-harness.ts';
 

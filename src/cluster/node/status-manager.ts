@@ -16,11 +16,10 @@ import {
   isNotFoundOrConflict,
 } from '../../core/api/meta/status-error.ts';
 import { pods } from '../../core/api/resources.ts';
-import { backoffMs } from '../../core/base/pure/backoff.ts';
-import { sleep } from '../../core/base/clock.ts';
-import type { Clock, Timer } from '../../core/base/clock.ts';
+import { sleep, type Clock, type Timer } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
+import { backoffMs } from '../../core/base/pure/backoff.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isNormalStartReason } from './plan/container-statuses.ts';
 import { OWN_CONDITIONS } from './plan/pod-conditions.ts';

@@ -1,7 +1,7 @@
 // The metrics behind `kubectl top`: windows, rates, and what has no metrics.
 import { beforeEach, describe, expect, test } from 'vitest';
-import { ManualClock } from '../../core/base/manual-clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
+import { ManualClock } from '../../core/base/manual-clock.ts';
 import { podConfig, shellContainer } from './runtime/testing/runtime-test-kit.ts';
 import { FakeRuntime } from './testing/fake-runtime.ts';
 import { fileSystemUsageOf, UsageMeter } from './usage-meter.ts';

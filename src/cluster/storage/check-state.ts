@@ -1,9 +1,9 @@
 // Verifies the invariants of a store's memory, and compares it with what the engine has stored.
 import type { KeyIndex } from './key-index.ts';
 import { neededRecords, replay } from './replay.ts';
-import type { StoredEntry, StoreEvent } from './store.ts';
 import type { CommitGroup, StoreContents, StoreHead, StoreRecord } from './store-engine.ts';
 import { StoreCorruptError } from './store-errors.ts';
+import type { StoredEntry, StoreEvent } from './store.ts';
 
 export interface CheckInput {
   index: KeyIndex<StoredEntry>;

@@ -2,19 +2,27 @@
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { truncateSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { skipFor } from '../node/runtime/skip-reasons.fixture.ts';
 import { createDiskStore } from './disk-store.ts';
 import { FORMAT_VERSION } from './log-format.ts';
 import type { Store } from './store.ts';
 import { bundleChild } from './testing/bundle-child.ts';
-import { skipFor } from '../node/runtime/skip-reasons.fixture.ts';
 
 let directory: string;
 const segmentBytes = 64 * 1024;

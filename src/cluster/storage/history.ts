@@ -1,8 +1,7 @@
 // The history of recent events, from which watches are replayed and lists at older revisions are
 // built.
-import type { StoreEvent } from './store.ts';
-import { RevisionCompactedError, RevisionFutureError } from './store.ts';
 import { partitionPoint } from './key-index.ts';
+import { RevisionCompactedError, RevisionFutureError, type StoreEvent } from './store.ts';
 
 /**
  * The default for the maximum number of events in the history. A client that reconnects must find

@@ -7,8 +7,12 @@
 // Numbers are unsigned and big-endian, except for the crc, which is little-endian.
 import { crc32 } from 'node:zlib';
 import { readLmdbValues } from './legacy-file.ts';
-import { EMPTY_HEAD } from './store-engine.ts';
-import type { StoreContents, StoreHead, StoreRecord } from './store-engine.ts';
+import {
+  EMPTY_HEAD,
+  type StoreContents,
+  type StoreHead,
+  type StoreRecord,
+} from './store-engine.ts';
 import { StoreCorruptError, StoreFormatError } from './store-errors.ts';
 
 const FORMAT_VERSION = 1;

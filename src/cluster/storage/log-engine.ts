@@ -3,11 +3,10 @@
 // compaction.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { assertDefined } from '../../core/base/pure/assert.ts';
 import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { systemRandom, type Random } from '../../core/base/random.ts';
-import type { DirectoryLock, LockOptions } from './directory-lock.ts';
-import { lockDirectory } from './directory-lock.ts';
+import { lockDirectory, type DirectoryLock, type LockOptions } from './directory-lock.ts';
 import { LogWriter } from './log-writer.ts';
 import { openLog } from './open-log.ts';
 import { readLog } from './read-log.ts';

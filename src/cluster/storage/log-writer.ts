@@ -3,20 +3,20 @@
 // the log's size, and lets it reuse its own files on a full disk.
 import { closeSync, fstatSync, ftruncate, openSync, writev } from 'node:fs';
 import { promisify } from 'node:util';
-import { assertDefined } from '../../core/base/pure/assert.ts';
 import { systemErrorCode } from '../../core/base/errors.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { DURABLE_FLAGS, flushFile, flushDirectoryEntry, flushWritten } from './flush.ts';
 import type { LiveRecords, Segment } from './kept-records.ts';
 import {
   encodeSegmentHeader,
   FRAME_BYTES_MIN,
-  FrameEncoder,
   frameBytes,
+  FrameEncoder,
   recordBytes,
   REVISION_BYTES,
   SEGMENT_HEADER_BYTES,
+  type Frame,
 } from './log-format.ts';
-import type { Frame } from './log-format.ts';
 import { DiskFullError, LogReserve } from './log-reserve.ts';
 import { segmentPath, writeEndMark, type LogState } from './read-log.ts';
 import type { CommitGroup, StoreHead, StoreRecord } from './store-engine.ts';

@@ -1,9 +1,8 @@
 // A store that lives and dies with its process: for tests and `--durability=memory`.
 import type { Logger } from '../../core/base/logger.ts';
 import { RevisionedStore } from './revisioned-store.ts';
+import { EMPTY_HEAD, type StoreEngine } from './store-engine.ts';
 import type { Store } from './store.ts';
-import type { StoreEngine } from './store-engine.ts';
-import { EMPTY_HEAD } from './store-engine.ts';
 
 export interface MemoryStoreOptions {
   /** The maximum number of events in the history. Default: 10,000. */

@@ -5,15 +5,13 @@ import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
-import { readLegacyStore } from './legacy-store.ts';
-import { encodeSegmentHeader, FrameEncoder, FRAME_MARKER_BYTES } from './log-format.ts';
-import type { Frame } from './log-format.ts';
-import { replay } from './replay.ts';
-import { readLog, segmentNumbers, segmentPath, type LogState } from './read-log.ts';
-import { EMPTY_HEAD } from './store-engine.ts';
-import type { StoreContents, StoreHead } from './store-engine.ts';
-import { StoreCorruptError } from './store-errors.ts';
 import { flushDirectoryEntry } from './flush.ts';
+import { readLegacyStore } from './legacy-store.ts';
+import { encodeSegmentHeader, FRAME_MARKER_BYTES, FrameEncoder, type Frame } from './log-format.ts';
+import { readLog, segmentNumbers, segmentPath, type LogState } from './read-log.ts';
+import { replay } from './replay.ts';
+import { EMPTY_HEAD, type StoreContents, type StoreHead } from './store-engine.ts';
+import { StoreCorruptError } from './store-errors.ts';
 
 /**
  * The text that overwrites the data file of format 1 after a migration. Without that file, releases

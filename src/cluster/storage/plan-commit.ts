@@ -2,8 +2,8 @@
 // including automatic compaction.
 import type { History } from './history.ts';
 import { obsoleteRevisions } from './replay.ts';
-import type { StoreEvent } from './store.ts';
 import type { CommitGroup, StoreHead } from './store-engine.ts';
+import type { StoreEvent } from './store.ts';
 
 export interface CommitInput {
   /** The currently stored head. */

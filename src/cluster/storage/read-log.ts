@@ -4,10 +4,15 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../core/base/errors.ts';
 import { LiveRecords, type Segment } from './kept-records.ts';
-import { decodeSegmentHeader, readFrame, SEGMENT_HEADER_BYTES, sequenceAt } from './log-format.ts';
-import type { ReadFrame, SegmentHeader } from './log-format.ts';
-import { EMPTY_HEAD } from './store-engine.ts';
-import type { StoreHead, StoreRecord } from './store-engine.ts';
+import {
+  decodeSegmentHeader,
+  readFrame,
+  SEGMENT_HEADER_BYTES,
+  sequenceAt,
+  type ReadFrame,
+  type SegmentHeader,
+} from './log-format.ts';
+import { EMPTY_HEAD, type StoreHead, type StoreRecord } from './store-engine.ts';
 import { StoreCorruptError } from './store-errors.ts';
 
 const SEGMENT_NAME = /^log\.(\d+)$/;

@@ -1,8 +1,8 @@
 // Rebuilds entries and events from records and checks their invariants. Used at startup and by
 // check().
-import type { StoredEntry, StoreEvent } from './store.ts';
-import { StoreCorruptError } from './store-errors.ts';
 import type { StoreContents, StoreHead, StoreRecord } from './store-engine.ts';
+import { StoreCorruptError } from './store-errors.ts';
+import type { StoredEntry, StoreEvent } from './store.ts';
 
 export interface ReplayedState {
   /** Ordered by key. */

@@ -2,8 +2,13 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { createMemoryEngine } from './memory-store.ts';
 import { RevisionedStore } from './revisioned-store.ts';
-import { EMPTY_HEAD } from './store-engine.ts';
-import type { CommitGroup, StoreContents, StoreEngine, StoreRecord } from './store-engine.ts';
+import {
+  EMPTY_HEAD,
+  type CommitGroup,
+  type StoreContents,
+  type StoreEngine,
+  type StoreRecord,
+} from './store-engine.ts';
 import { recordingSink, textEncoder } from './testing/recording-sink.ts';
 
 const refused = { name: 'StoreWriteError', code: 'ORD_STORE_WRITE' };

@@ -2,33 +2,32 @@
 // history and watches. A write is first checked against the pending state, then committed by the
 // engine as part of a group, then published to memory and to watches, and finally its promise
 // resolves.
-import { assert, assertDefined } from '../../core/base/pure/assert.ts';
 import { systemErrorCode } from '../../core/base/errors.ts';
-import type { Logger } from '../../core/base/logger.ts';
-import { silentLogger } from '../../core/base/logger.ts';
+import { silentLogger, type Logger } from '../../core/base/logger.ts';
+import { assert, assertDefined } from '../../core/base/pure/assert.ts';
+import { checkState } from './check-state.ts';
 import { CommitQueue, nextEventLoopTurn } from './commit-queue.ts';
 import { History, HISTORY_LIMIT_DEFAULT } from './history.ts';
 import { KeyIndex } from './key-index.ts';
 import { listAtRevision } from './list-at.ts';
-import type { PlannedCommit } from './plan-commit.ts';
-import { planCommit } from './plan-commit.ts';
+import { planCommit, type PlannedCommit } from './plan-commit.ts';
 import { replay } from './replay.ts';
-import type {
-  ValueEncoder,
-  ListOptions,
-  ListResult,
-  Store,
-  StoredEntry,
-  StoreEvent,
-  Watch,
-  WatchSink,
-  WriteCondition,
-} from './store.ts';
-import { KeyNotFoundError, RevisionFutureError, RevisionMismatchError } from './store.ts';
-import { checkState } from './check-state.ts';
-import type { StoreEngine } from './store-engine.ts';
-import { EMPTY_HEAD } from './store-engine.ts';
+import { EMPTY_HEAD, type StoreEngine } from './store-engine.ts';
 import { StoreKeyError, StoreStoppedError, StoreWriteError } from './store-errors.ts';
+import {
+  KeyNotFoundError,
+  RevisionFutureError,
+  RevisionMismatchError,
+  type ListOptions,
+  type ListResult,
+  type Store,
+  type StoredEntry,
+  type StoreEvent,
+  type ValueEncoder,
+  type Watch,
+  type WatchSink,
+  type WriteCondition,
+} from './store.ts';
 import { WatchHub } from './watch-hub.ts';
 
 export interface RevisionedStoreOptions {

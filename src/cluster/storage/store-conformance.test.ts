@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createDiskStore } from './disk-store.ts';
 import { createMemoryStore } from './memory-store.ts';
-import type { StoreUnderTest } from './testing/store-under-test.ts';
 import { storeConformance } from './testing/store-conformance.ts';
+import type { StoreUnderTest } from './testing/store-under-test.ts';
 
 /** Small segments, so that the log rotates constantly. */
 const segmentBytes = 16 * 1024;

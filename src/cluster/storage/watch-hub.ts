@@ -1,7 +1,7 @@
 // Delivers events to watches. Watches are grouped by exact prefix, so that an event is matched
 // against the few prefixes its key can have and not against every watch.
-import type { Logger } from '../../core/base/logger.ts';
 import { errorMessage } from '../../core/base/errors.ts';
+import type { Logger } from '../../core/base/logger.ts';
 import type { StoreEvent, Watch, WatchSink } from './store.ts';
 
 interface Watcher {

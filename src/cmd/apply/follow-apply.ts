@@ -3,6 +3,7 @@ import { canProvideResolver } from '../../cluster/host/resolver/provide-resolver
 import { findNssWrapper } from '../../cluster/node/runtime/process/resolver-variables.ts';
 import type { DaemonSet, Deployment } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { isStoppedObject } from '../../core/api/ordinal/stopped-objects.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { systemRandom } from '../../core/base/random.ts';
@@ -20,7 +21,6 @@ import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { eventLine } from '../explain/watch.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
-import { isStoppedObject } from '../../core/api/ordinal/stopped-objects.ts';
 
 interface Following {
   readonly cluster: OpenCluster;

@@ -8,13 +8,13 @@ import {
   finishOrUndoInstructions,
   unfinishedText,
 } from '../../tools/backup/plan/unfinished-restore.ts';
+import { requestOf, targetWord } from '../../tools/backup/restore/plan/restore-request.ts';
 import { abortRestores } from '../../tools/backup/unfinished/abort-restore.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
-import { printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { announceChange } from '../chosen-cluster.ts';
+import { printJson, printUntrusted as print } from '../print-untrusted.ts';
 import type { RestoreCommandOptions } from './restore.ts';
 import { backupReadOptionsOf } from './source-options.ts';
-import { requestOf, targetWord } from '../../tools/backup/restore/plan/restore-request.ts';
 
 /**
  * Aborts interrupted restores. Users may append `--abort` to their restore command, so `first` is

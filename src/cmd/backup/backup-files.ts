@@ -1,10 +1,10 @@
 // `ordinal backup files` and `extract`, which need no cluster.
 import { countWithNoun } from '../../core/base/pure/text.ts';
+import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.ts';
-import type { BackupArchiveEntry } from '../../tools/backup/files/visit-archive.ts';
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
 import { displayPath } from '../../tools/backup/files/file-paths.ts';
-import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
+import type { BackupArchiveEntry } from '../../tools/backup/files/visit-archive.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { sameCommandForBackup } from './source-options.ts';

@@ -1,21 +1,21 @@
 // `ordinal backup`: prints what was stored.
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { findCustomKind } from '../../core/client/served-kinds.ts';
 import { backup, type BackupOptions, type BackupResult } from '../../tools/backup/create/backup.ts';
 import type { BackupHooks } from '../../tools/backup/create/plan-hooks.ts';
+import { recordStoredClaimsOnCronJob } from '../../tools/backup/create/record-on-schedule.ts';
 import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
-import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import {
   refuseRemoteTarget,
   refuseObjectAsTarget,
 } from '../../tools/backup/storage/mistaken-target.ts';
+import { announceChange } from '../chosen-cluster.ts';
 import { printJson, type OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { recordStoredClaimsOnCronJob } from '../../tools/backup/create/record-on-schedule.ts';
-import { announceChange } from '../chosen-cluster.ts';
 
 export interface BackupCommandOptions
   extends

@@ -1,5 +1,9 @@
 // `ordinal backup list`: prints the backups of a source, and checks their age.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import {
   failedVerificationOf,
   isPartial,
@@ -12,8 +16,17 @@ import {
   namespaceScope,
   type ClusterIdentity,
 } from '../../tools/backup/format/backup-format.ts';
+import {
+  groupByCluster,
+  clusterLabels,
+  readClusterIdentity,
+  legacyClusterIdOf,
+  clusterOriginOf,
+} from '../../tools/backup/format/cluster-id.ts';
+import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
 import { listBackups, type ListedBackup } from '../../tools/backup/format/read-backup.ts';
 import { backupViewsWithScope, namespacesIn } from '../../tools/backup/format/scope-view.ts';
+import { damagedVerificationsWarning } from '../../tools/backup/format/verifications.ts';
 import type { HistoryBreak } from '../../tools/backup/format/volume-record.ts';
 import {
   staleBackups,
@@ -29,31 +42,18 @@ import {
   SMALLER_HOLD_TEXT,
 } from '../../tools/backup/retention/holds.ts';
 import { failedVerificationText } from '../../tools/backup/retention/last-backup.ts';
+import { manyHoldsWarnings } from '../../tools/backup/retention/many-holds.ts';
 import { overdueBackups } from '../../tools/backup/retention/overdue-backups.ts';
 import { hasRules, type RetentionPolicy } from '../../tools/backup/retention/retention.ts';
 import {
   selectForAgeCheck,
   selectBackupsToList,
 } from '../../tools/backup/retention/select-listed.ts';
+import { isOnlySmaller } from '../../tools/backup/retention/volume-loss.ts';
 import { openLocation } from '../../tools/backup/storage/open-location.ts';
-import { systemClock } from '../../core/base/clock.ts';
-import { OrdinalError } from '../../core/base/errors.ts';
-import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
-import {
-  groupByCluster,
-  clusterLabels,
-  readClusterIdentity,
-  legacyClusterIdOf,
-  clusterOriginOf,
-} from '../../tools/backup/format/cluster-id.ts';
-import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
-import { isOnlySmaller } from '../../tools/backup/retention/volume-loss.ts';
-import { manyHoldsWarnings } from '../../tools/backup/retention/many-holds.ts';
-import { damagedVerificationsWarning } from '../../tools/backup/format/verifications.ts';
 
 export interface ListOptions extends ClusterOptions, OutputOption, RetentionPolicy {
   readonly maxAge?: number;

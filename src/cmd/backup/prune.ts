@@ -1,8 +1,9 @@
 // `ordinal backup prune` and `release`, which need no cluster.
 import { OrdinalError } from '../../core/base/errors.ts';
 import { countWithNoun } from '../../core/base/pure/text.ts';
-import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
+import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
+import { isPattern } from '../../tools/backup/plan/namespace-patterns.ts';
 import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
 import {
   type PruneBackupsOptions,
@@ -16,7 +17,6 @@ import {
 import { openLocation } from '../../tools/backup/storage/open-location.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { isPattern } from '../../tools/backup/plan/namespace-patterns.ts';
 
 export async function prune(
   from: string,

@@ -1,26 +1,12 @@
 // `ordinal restore`: prints what was restored, or what would be.
-import { keyOf } from '../../core/api/meta/object.ts';
-import { countWithNoun } from '../../core/base/pure/text.ts';
-import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
-import {
-  previewRestore,
-  type PreviewedObject,
-} from '../../tools/backup/restore/restore-preview.ts';
-import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
-import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
-import { OrdinalError } from '../../core/base/errors.ts';
-import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { errorText } from '../command-line.ts';
-import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
-import { printJson, printUntrusted as print } from '../print-untrusted.ts';
-import { textTable } from '../text-table.ts';
-import { warn } from '../until-interrupted.ts';
-import { type CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
+import { keyOf } from '../../core/api/meta/object.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { countWithNoun } from '../../core/base/pure/text.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
-import { MESH_KEYS } from '../../tools/backup/verify/without-mesh.ts';
-import { terminalConfirmation } from '../confirm.ts';
-import { announceChange } from '../chosen-cluster.ts';
+import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
+import { type CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
 import { isForCopy, type RestoreDecision } from '../../tools/backup/restore/plan/decide-restore.ts';
 import { requestOf } from '../../tools/backup/restore/plan/restore-request.ts';
 import type {
@@ -28,6 +14,20 @@ import type {
   ReplacedData,
   RestoreOptions,
 } from '../../tools/backup/restore/restore-options.ts';
+import {
+  previewRestore,
+  type PreviewedObject,
+} from '../../tools/backup/restore/restore-preview.ts';
+import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
+import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
+import { MESH_KEYS } from '../../tools/backup/verify/without-mesh.ts';
+import { announceChange } from '../chosen-cluster.ts';
+import { errorText } from '../command-line.ts';
+import { terminalConfirmation } from '../confirm.ts';
+import { printJson, printUntrusted as print } from '../print-untrusted.ts';
+import { textTable } from '../text-table.ts';
+import { warn } from '../until-interrupted.ts';
+import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
 
 export interface RestoreCommandOptions
   extends

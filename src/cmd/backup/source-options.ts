@@ -1,10 +1,10 @@
 // Turns the flags of a restore or a verification into the options of its function.
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
+import { partArguments, type BackupPart } from '../../tools/backup/retention/candidates.ts';
 import type { OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { ordinalCommand } from '../../core/shell/printed-commands.ts';
-import { partArguments, type BackupPart } from '../../tools/backup/retention/candidates.ts';
 
 export interface SourceOptions extends ClusterOptions, OutputOption {
   readonly timeout?: number;

@@ -4,24 +4,24 @@ import { nameOf } from '../../core/api/meta/object.ts';
 import { countWithNoun } from '../../core/base/pure/text.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { isUp } from '../../core/workload/plan/working-pods.ts';
+import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
 import type { ObservedPod } from '../../tools/backup/verify/plan/server-crash.ts';
 import type { MemberResult } from '../../tools/backup/verify/plan/verdict.ts';
-import {
-  redact,
-  redactLabelledSecrets,
-  secretsInContainer,
-} from '../../tools/catalog/plan/hide-secrets.ts';
-import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
+import { verifyNextNamespace } from '../../tools/backup/verify/verify-in-turn.ts';
 import {
   type VerifyOptions,
   verifyBackup,
   type VerifyResult,
 } from '../../tools/backup/verify/verify.ts';
+import {
+  redact,
+  redactLabelledSecrets,
+  secretsInContainer,
+} from '../../tools/catalog/plan/hide-secrets.ts';
+import { announceChange } from '../chosen-cluster.ts';
 import { outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
-import { verifyNextNamespace } from '../../tools/backup/verify/verify-in-turn.ts';
-import { announceChange } from '../chosen-cluster.ts';
 
 const LOG_LINES = 30;
 

@@ -1,4 +1,5 @@
 // Searches for the chart values that would implement the advice of `ordinal check`.
+import { quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import {
   keyOfChange,
   withSettings,
@@ -11,7 +12,6 @@ import type {
   ProcessContext,
 } from '../../tools/lint/render/application-source.ts';
 import { findSettings } from '../../tools/lint/render/find-settings.ts';
-import { quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { showMilestone, showProgress } from './progress.ts';
 
 /**

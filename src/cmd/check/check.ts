@@ -3,9 +3,11 @@ import { setMaxListeners } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import type { Secret } from '../../core/api/generated/types.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { canBeHidden, secretsInSecrets } from '../../tools/catalog/plan/hide-secrets.ts';
 import { secretsInRequests } from '../../tools/catalog/plan/http-secrets.ts';
 import type { CheckOptions } from '../../tools/check/check-options.ts';
@@ -24,14 +26,15 @@ import {
 import { judgeHistory } from '../../tools/check/plan/judge.ts';
 import { exitCodeOf, toSeconds, type RunName } from '../../tools/check/plan/report.ts';
 import type { HttpEntry } from '../../tools/check/plan/workloads/http-entries.ts';
-import type { ExploreResult } from '../../tools/check/run/explore.ts';
 import { runCheck, type CheckWork } from '../../tools/check/run-check.ts';
+import type { ExploreResult } from '../../tools/check/run/explore.ts';
 import { secretRedactor } from '../../tools/check/run/run.ts';
+import type { Acceptance } from '../../tools/lint/plan/finding.ts';
+import { isPlainWord } from '../../tools/lint/plan/without-secrets.ts';
 import type { ProcessContextWithFolder } from '../../tools/lint/render/application-source.ts';
 import { lintSources } from '../../tools/lint/render/lint-sources.ts';
 import { renderSource } from '../../tools/lint/render/render-source.ts';
 import { settingsInSecrets } from '../../tools/lint/render/report-secrets.ts';
-import { isPlainWord } from '../../tools/lint/plan/without-secrets.ts';
 import {
   allSettings,
   refuseArguments,
@@ -39,12 +42,9 @@ import {
 } from '../../tools/lint/render/resolve-sources.ts';
 import { secretTextsOf } from '../../tools/lint/render/secret-texts.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
-import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
-import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
-import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
-import type { Acceptance } from '../../tools/lint/plan/finding.ts';
 import type { LintReport } from '../../tools/lint/report/report.ts';
 import { lintText } from '../../tools/lint/report/text.ts';
+import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { errorText } from '../command-line.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';

@@ -1,5 +1,6 @@
 // Chooses the clusters of `ordinal check`, and how many of them run at a time.
 import { availableParallelism, freemem } from 'node:os';
+import { IS_LINUX } from '../../cluster/host/process/known-process.ts';
 import type { ClusterSource } from '../../tools/check/checked-cluster.ts';
 import { throwAwayClusters } from '../../tools/check/cluster/throw-away-clusters.ts';
 import {
@@ -7,7 +8,6 @@ import {
   type ProcessContextWithFolder,
 } from '../../tools/lint/render/application-source.ts';
 import type { ApplicationSources } from '../../tools/lint/render/resolve-sources.ts';
-import { IS_LINUX } from '../../cluster/host/process/known-process.ts';
 import type { CheckFlags } from './check-flags.ts';
 import { userClusterSource } from './user-cluster-source.ts';
 

@@ -4,6 +4,7 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage, systemErrorCode } from '../../core/base/errors.ts';
 import { systemRandom } from '../../core/base/random.ts';
+import { readManifests } from '../../core/user-files/read-manifests.ts';
 import {
   commandPreparation,
   installerOf,
@@ -19,7 +20,6 @@ import {
 } from '../../tools/lint/render/application-source.ts';
 import { OPTIONS_FILES } from '../../tools/lint/render/options-file-names.ts';
 import { buildKustomization } from '../../tools/lint/render/resolve-sources.ts';
-import { readManifests } from '../../core/user-files/read-manifests.ts';
 import type { OptionsFile } from '../options-file.ts';
 import type { CheckFlags } from './check-flags.ts';
 import { readSchedule } from './saved-files.ts';

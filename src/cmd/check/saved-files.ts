@@ -2,13 +2,13 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { isJsonObject } from '../../core/api/meta/object.ts';
 import { errorMessage } from '../../core/base/errors.ts';
+import { readUserFile, readYamlMapping } from '../../core/user-files/user-file.ts';
 import { reportOf, type CheckRecord } from '../../tools/check/plan/check-report.ts';
 import { HISTORY_FORMATS } from '../../tools/check/plan/history.ts';
 import { RUN_DESCRIPTIONS } from '../../tools/check/plan/report.ts';
 import { scheduleProblem, type Schedule } from '../../tools/check/plan/schedules/schedule.ts';
 import { findingLines } from '../../tools/check/report/text.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
-import { readUserFile, readYamlMapping } from '../../core/user-files/user-file.ts';
 
 const SCHEDULE_FORMAT = 1;
 const SCHEDULE_MIB_MAX = 1;

@@ -2,31 +2,31 @@
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { isJsonObject, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import { namespaces } from '../../core/api/resources.ts';
 import { foregroundClock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
+import { commandOf } from '../../core/base/pure/command.ts';
 import { nameSuffix, systemRandom } from '../../core/base/random.ts';
+import type { Client } from '../../core/client/client.ts';
+import { KindFinder } from '../../core/client/kind-finder.ts';
+import { poll } from '../../core/client/poll.ts';
+import { commandWriter } from '../../core/shell/command-writer.ts';
+import { readYamlMapping } from '../../core/user-files/user-file.ts';
 import { deleteNamespace } from '../../core/volume-guard/guard.ts';
 import type { CheckedCluster, ClusterSource } from '../../tools/check/checked-cluster.ts';
 import { deleteObjects, pathOf } from '../../tools/check/cluster/apply-objects.ts';
 import { kindAndNameOf } from '../../tools/check/plan/subject.ts';
-import type { Client } from '../../core/client/client.ts';
-import { KindFinder } from '../../core/client/kind-finder.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { poll } from '../../core/client/poll.ts';
 import {
   inputError,
   type ApplicationSource,
   type ProcessContextWithFolder,
 } from '../../tools/lint/render/application-source.ts';
 import { renderSource } from '../../tools/lint/render/render-source.ts';
-import { readYamlMapping } from '../../core/user-files/user-file.ts';
-import { commandOf } from '../../core/base/pure/command.ts';
-import { commandWriter } from '../../core/shell/command-writer.ts';
-import { warn } from '../until-interrupted.ts';
 import { announceChange } from '../chosen-cluster.ts';
+import { warn } from '../until-interrupted.ts';
 import type { CheckFlags } from './check-flags.ts';
 
 const DELETION_MS_MAX = 300_000;

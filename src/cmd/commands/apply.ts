@@ -1,8 +1,8 @@
 // Declares the arguments and options of `ordinal apply`.
 import { Command } from 'commander';
 import type { ApplyCommandOptions } from '../apply/apply.ts';
-import { addClusterOptions, durationOption } from '../options.ts';
 import { answerOtherOptions } from '../kubectl-command.ts';
+import { addClusterOptions, durationOption } from '../options.ts';
 
 export function applyCommand(): Command {
   const command = new Command('apply').description(

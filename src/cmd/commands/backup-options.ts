@@ -1,8 +1,8 @@
 // The options that `ordinal backup`, its subcommands and `ordinal restore` share.
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { MIN_READY_MS } from '../../core/workload/plan/working-pods.ts';
-import { duration, durationOption, nonEmpty, repeatable } from '../options.ts';
 import { isNamespaceOrPattern } from '../../tools/backup/plan/namespace-patterns.ts';
+import { duration, durationOption, nonEmpty, repeatable } from '../options.ts';
 
 export const SOURCE_HELP =
   'a target of `ordinal backup`, for its latest backup, or one backup in it';

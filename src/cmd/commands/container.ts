@@ -1,10 +1,10 @@
 // Declares the arguments and options of `ordinal container …`.
 import { Command, Option } from 'commander';
-import { VERSION } from '../../core/base/version.ts';
 import type { EngineCommand } from '../../cluster/host/container/engine.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { baseImageOption, engineOption, nonEmpty } from '../options.ts';
+import { VERSION } from '../../core/base/version.ts';
 import { PACKAGE_ROOT } from '../../core/shell/printed-commands.ts';
+import { baseImageOption, engineOption, nonEmpty } from '../options.ts';
 
 export function containerCommand(): Command {
   return new Command('container')

@@ -1,9 +1,9 @@
 // Declares the arguments and options of `ordinal controller`.
 import { Command, Option } from 'commander';
+import { assertFeatureGatesExist } from '../../cluster/host/lifecycle/feature-gates.ts';
 import { OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
 import { loggerAt } from '../../core/base/console-logger.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../core/volume-copy/plan/helper-pod.ts';
-import { assertFeatureGatesExist } from '../../cluster/host/lifecycle/feature-gates.ts';
 import {
   durationOption,
   gatesOption,

@@ -1,11 +1,11 @@
 // Declares the arguments and options of `ordinal down`.
 import { Command } from 'commander';
-import type { DownOptions } from '../../cluster/host/lifecycle/down.ts';
-import { dataDirOption, nameOption } from '../options.ts';
 import {
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
+import type { DownOptions } from '../../cluster/host/lifecycle/down.ts';
+import { dataDirOption, nameOption } from '../options.ts';
 
 export function downCommand(): Command {
   return new Command('down')

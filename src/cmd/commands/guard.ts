@@ -1,7 +1,7 @@
 // `ordinal guard`, which runs beside the containers of fenced members: see set-controller/guard.ts.
 import { Command } from 'commander';
-import { durationOption, wholeNumber } from '../options.ts';
 import type { GuardOptions } from '../../operator/install/fencing/guard.ts';
+import { durationOption, wholeNumber } from '../options.ts';
 
 export function guardCommand(): Command {
   return new Command('guard')

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal heal`.
 import { Command } from 'commander';
-import { addClusterOptions } from '../options.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { addClusterOptions } from '../options.ts';
 
 export function healCommand(): Command {
   const command = new Command('heal')

@@ -1,9 +1,14 @@
 // Declares the arguments and options of `ordinal image …`.
 import { Command, InvalidArgumentError, Option } from 'commander';
+import type { ControllerImageOptions } from '../../cluster/host/image/controller-image.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { VERSION } from '../../core/base/version.ts';
-import type { ControllerImageOptions } from '../../cluster/host/image/controller-image.ts';
+import { PACKAGE_ROOT } from '../../core/shell/printed-commands.ts';
 import {
   baseImageOption,
   dataDirOption,
@@ -12,11 +17,6 @@ import {
   nonEmpty,
   outputOption,
 } from '../options.ts';
-import { PACKAGE_ROOT } from '../../core/shell/printed-commands.ts';
-import {
-  resolveClusterLocation,
-  type ClusterLocationOptions,
-} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function imageCommand(): Command {
   const command = new Command('image').description(

@@ -1,8 +1,8 @@
 // Declares the arguments and options of `ordinal integration …`.
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { nonEmpty } from '../options.ts';
 import { PACKAGE_ROOT, quoteForUserShell } from '../../core/shell/printed-commands.ts';
+import { nonEmpty } from '../options.ts';
 import { backupScheduleCommand } from './integration-backup.ts';
 
 export function integrationCommand(): Command {

@@ -1,19 +1,19 @@
 // Declares the arguments and options of `ordinal kubeconfig`.
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
 import {
   kubeconfigWithServerAddress,
   isAddress,
 } from '../../cluster/host/container/addressed-kubeconfig.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { dataDirOption, nameOption } from '../options.ts';
-import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import {
   clusterLocationArguments,
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
+import { dataDirOption, nameOption } from '../options.ts';
 
 export function kubeconfigCommand(): Command {
   return new Command('kubeconfig')

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal learn`.
 import { Command, InvalidArgumentError, Option } from 'commander';
-import type { LearnOptions } from '../learn/in-terminal.ts';
 import type { DashboardServerOptions } from '../dashboard/serve-dashboard.ts';
+import type { LearnOptions } from '../learn/in-terminal.ts';
 import { addDashboardOptions } from './ui.ts';
 
 function stepNumber(text: string): number {

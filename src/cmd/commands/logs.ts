@@ -1,6 +1,10 @@
 // Declares the arguments and options of `ordinal logs`.
 import { Option, type Command } from 'commander';
 import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
   containerOption,
   exitAfterOutput,
   KubectlCommand,
@@ -8,10 +12,6 @@ import {
 } from '../kubectl-command.ts';
 import type { PodLogOptions } from '../objects/pod-logs.ts';
 import { dataDirOption, nameOption, wholeNumber } from '../options.ts';
-import {
-  resolveClusterLocation,
-  type ClusterLocationOptions,
-} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 type LogOptions = ClusterLocationOptions & PodLogOptions;
 

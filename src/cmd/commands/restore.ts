@@ -1,7 +1,6 @@
 // Declares the arguments and options of `ordinal restore`.
 import { Command, Option } from 'commander';
 import type { LegacyRestoreOptions } from '../backup/earlier-spellings.ts';
-import { outputWritten } from '../print-untrusted.ts';
 import {
   addClusterOptions,
   addHelperOptions,
@@ -11,6 +10,7 @@ import {
   addDryRunOption,
   outputOption,
 } from '../options.ts';
+import { outputWritten } from '../print-untrusted.ts';
 import {
   SOURCE_HELP,
   BACKUP_SUBJECT_EXAMPLES,

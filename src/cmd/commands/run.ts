@@ -1,10 +1,10 @@
 // Declares the arguments and options of `ordinal run`.
 import { Command } from 'commander';
-import { dataDirOption, nameOption } from '../options.ts';
 import {
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { dataDirOption, nameOption } from '../options.ts';
 
 export function runCommand(): Command {
   return new Command('run')

@@ -1,12 +1,12 @@
 // Declares the arguments and options of `ordinal save`, and prints its result.
 import { Command } from 'commander';
-import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { countWithNoun } from '../../core/base/pure/text.ts';
-import { terminalLine } from '../../core/base/terminal-text.ts';
 import {
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { countWithNoun } from '../../core/base/pure/text.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
 import { printStartMessage } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty } from '../options.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';

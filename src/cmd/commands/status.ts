@@ -1,10 +1,10 @@
 // Declares the arguments and options of `ordinal status`.
 import { Command } from 'commander';
-import { dataDirOption, nameOption, outputOption } from '../options.ts';
 import {
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { dataDirOption, nameOption, outputOption } from '../options.ts';
 
 export function statusCommand(): Command {
   return new Command('status')

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal ui`.
 import { Command } from 'commander';
-import { addClusterOptions, wholeNumber } from '../options.ts';
 import type { UiOptions } from '../dashboard/serve-dashboard.ts';
+import { addClusterOptions, wholeNumber } from '../options.ts';
 
 export function uiCommand(): Command {
   const command = new Command('ui').description('open the dashboard in a browser');

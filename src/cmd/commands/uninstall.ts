@@ -2,8 +2,8 @@
 import { Command } from 'commander';
 import { systemClock } from '../../core/base/clock.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 import { announceChange } from '../chosen-cluster.ts';
+import { durationOption, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 
 interface Options extends ClusterOptions {
   readonly crds: boolean;

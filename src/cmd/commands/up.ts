@@ -1,13 +1,18 @@
 // Declares the arguments and options of `ordinal up`.
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { goDurationMs } from '../../core/api/meta/go-duration.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
+import { NODES_MAX, type UpOptions } from '../../cluster/host/lifecycle/up-options.ts';
 import {
   isPodNetwork,
   VALID_POD_NETWORK_TEXT,
   USUAL_POD_NETWORK,
 } from '../../core/api/core/node/pod-network.ts';
+import { goDurationMs } from '../../core/api/meta/go-duration.ts';
 import { loggerAt } from '../../core/base/console-logger.ts';
-import { NODES_MAX, type UpOptions } from '../../cluster/host/lifecycle/up-options.ts';
+import { printStartMessage } from '../first-line.ts';
 import {
   baseImageOption,
   dataDirOption,
@@ -22,11 +27,6 @@ import {
   wholeNumber,
   listOption,
 } from '../options.ts';
-import {
-  resolveClusterLocation,
-  type ClusterLocationOptions,
-} from '../../cluster/host/lifecycle/cluster-location.ts';
-import { printStartMessage } from '../first-line.ts';
 import { warn } from '../until-interrupted.ts';
 import { printClusterReady } from '../up/announce.ts';
 

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal why`.
 import { Command } from 'commander';
-import { addClusterOptions, formatOption } from '../options.ts';
 import type { WhyCommandOptions } from '../explain/why.ts';
+import { addClusterOptions, formatOption } from '../options.ts';
 
 export function whyCommand(): Command {
   const command = new Command('why')

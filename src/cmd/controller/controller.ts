@@ -1,12 +1,12 @@
 // `ordinal controller`: runs the set controller, or one of the database operators, against any
 // Kubernetes API.
+import { loadOperators } from '../../cluster/host/bundled-operators.ts';
+import { openClusterAsController } from '../../cluster/host/connection/open-cluster.ts';
 import type { OperatorName } from '../../core/api/ordinal/operator-names.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
-import { BUILD, VERSION } from '../../core/base/version.ts';
-import { loadOperators } from '../../cluster/host/bundled-operators.ts';
-import { openClusterAsController } from '../../cluster/host/connection/open-cluster.ts';
 import { untilStopped } from '../../core/base/until-stopped.ts';
+import { BUILD, VERSION } from '../../core/base/version.ts';
 import {
   createOperator,
   areLeaseDurationsValid,

@@ -2,18 +2,18 @@
 // Ctrl-C.
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { startPageServer } from '../../tools/dashboard/server/page-server.ts';
-import type { LessonOnPage } from '../../tools/dashboard/topics/lesson-topics.ts';
+import { clusterPrograms } from '../../tools/dashboard/host/cluster-programs.ts';
 import { openBrowser } from '../../tools/dashboard/host/open-browser.ts';
 import { isInForeground, isListening, readPageFile } from '../../tools/dashboard/host/page-host.ts';
+import { startPageServer } from '../../tools/dashboard/server/page-server.ts';
+import type { LessonOnPage } from '../../tools/dashboard/topics/lesson-topics.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
-import { clusterPrograms } from '../../tools/dashboard/host/cluster-programs.ts';
 
 export interface DashboardServerOptions {
   readonly port: number;

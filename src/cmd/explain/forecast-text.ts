@@ -1,12 +1,12 @@
 // Formats forecasts for a terminal: first the changed fields, then the affected pods in rollout
 // order.
+import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import type { Json } from '../../core/api/meta/object.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { availabilityText, durationText } from '../../tools/explain/explanation-text.ts';
 import type { Forecast } from '../../tools/explain/forecast.ts';
-import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import type { Rollout } from '../../tools/explain/plan/forecast/forecast-rollout.ts';
 import type { ForecastStep } from '../../tools/explain/plan/forecast/simulated-pods.ts';
-import { availabilityText, durationText } from '../../tools/explain/explanation-text.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {
   return forecasts.map(formatForecast).join('');

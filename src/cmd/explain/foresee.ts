@@ -1,6 +1,6 @@
 // Forecasts a change to a custom resource of a bundled operator.
-import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
 import { loadOperators } from '../../cluster/host/bundled-operators.ts';
+import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
 import type { ForecastOptions } from '../../tools/explain/forecast.ts';
 
 type Foresight = Pick<ForecastOptions, 'foresee'>;

@@ -1,9 +1,15 @@
 // `ordinal plan --release`: what upgrading an installed Helm release to a chart would do.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
-import { redact } from '../../tools/catalog/plan/hide-secrets.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { redact } from '../../tools/catalog/plan/hide-secrets.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../../tools/explain/forecast.ts';
+import { isHook } from '../../tools/lint/plan/application.ts';
+import type { UpgradeEffect } from '../../tools/lint/plan/effect/effect.ts';
+import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
+import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
+import { identityOf } from '../../tools/lint/plan/object-names.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
 import { lintRelease } from '../../tools/lint/render/lint-in-cluster.ts';
 import {
@@ -11,12 +17,6 @@ import {
   resolveSources,
   type ApplicationFlags,
 } from '../../tools/lint/render/resolve-sources.ts';
-import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
-import { isHook } from '../../tools/lint/plan/application.ts';
-import type { UpgradeEffect } from '../../tools/lint/plan/effect/effect.ts';
-import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
-import { identityOf } from '../../tools/lint/plan/object-names.ts';
-import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
 import { effectOnSet } from '../../tools/owners/plan/recreation.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 

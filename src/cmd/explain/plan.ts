@@ -1,15 +1,17 @@
 // `ordinal plan`: says what applying manifests would do, before anything is applied.
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
-import { onlyFileOf } from '../apply/given-manifests.ts';
-import { forecastOperatorObjects } from './foresee.ts';
-import { forecastText } from './forecast-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
 import { InvalidManifestError } from '../../tools/lint/invalid-manifest-error.ts';
+import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
+import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
 import { lintApply } from '../../tools/lint/render/lint-in-cluster.ts';
 import {
@@ -19,16 +21,14 @@ import {
   type ApplicationFlags,
 } from '../../tools/lint/render/resolve-sources.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
-import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
-import { stepWriter } from '../../tools/explain/write-step.ts';
-import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
-import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
 import type { WrittenFinding } from '../../tools/lint/report/report.ts';
 import { lintText } from '../../tools/lint/report/text.ts';
+import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
+import { onlyFileOf } from '../apply/given-manifests.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
+import { forecastText } from './forecast-text.ts';
+import { forecastOperatorObjects } from './foresee.ts';
 import { removedObjectLine, planRelease, type RemovedObject } from './plan-release.ts';
 
 interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'namespace'> {

@@ -1,4 +1,5 @@
 // `ordinal watch`: a line for each thing that happens, until Ctrl-C.
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
@@ -6,9 +7,8 @@ import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch as follow } from '../../tools/explain/watch.ts';
 import type { WhyOptions } from '../../tools/explain/why.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { untilInterrupted } from '../until-interrupted.ts';
 import { forChosenCluster } from '../chosen-cluster.ts';
+import { untilInterrupted } from '../until-interrupted.ts';
 import { findObject, parseObjectArgument } from './named-object.ts';
 
 export interface WatchCommandOptions extends ClusterOptions {

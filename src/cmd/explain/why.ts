@@ -1,23 +1,23 @@
 // `ordinal why`: explains what objects are waiting for, once or after every change.
 import { stringify } from 'yaml';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { isNotFound } from '../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { namespaces } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
-import { EXPLAINED_KINDS } from '../../tools/explain/plan/explain-any.ts';
-import { why as explain, type WhyOptions } from '../../tools/explain/why.ts';
-import { whyConnection } from '../../tools/explain/why-connection.ts';
-import type { Explanation } from '../../tools/explain/written.ts';
-import { explanationText } from '../../tools/explain/explanation-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { explanationText } from '../../tools/explain/explanation-text.ts';
+import { EXPLAINED_KINDS } from '../../tools/explain/plan/explain-any.ts';
+import { whyConnection } from '../../tools/explain/why-connection.ts';
+import { why as explain, type WhyOptions } from '../../tools/explain/why.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
+import type { Explanation } from '../../tools/explain/written.ts';
+import { forChosenCluster } from '../chosen-cluster.ts';
 import { customResourceOf, objectExists, findObject, parseObjectArgument } from './named-object.ts';
 import { connectionText, parseDestination } from './why-to.ts';
-import { stepWriter } from '../../tools/explain/write-step.ts';
-import { quotedCommand } from '../../core/base/pure/command.ts';
-import { forChosenCluster } from '../chosen-cluster.ts';
 
 export interface WhyCommandOptions extends ClusterOptions {
   readonly allNamespaces: boolean;

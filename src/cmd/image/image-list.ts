@@ -1,6 +1,6 @@
 // Implements `ordinal image ls`, and finds the image that a user's argument refers to.
-import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { OrdinalError } from '../../core/base/errors.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
+import { openExistingImageStore } from '../../cluster/host/image/place-images.ts';
 import {
   familiarReference,
   formatReference,
@@ -8,8 +8,8 @@ import {
 } from '../../cluster/node/image/reference.ts';
 import type { StoredImage } from '../../cluster/node/image/store/image-records.ts';
 import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
-import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { openExistingImageStore } from '../../cluster/host/image/place-images.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
 import { textTable } from '../text-table.ts';
 
 const ID_LENGTH = 12;

@@ -1,17 +1,17 @@
 // `ordinal image load`: imports images from archives and folders, or from the local Docker or
 // Podman.
-import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import {
   canonicalName,
   loadImagesFromSource,
   type ImageLoadResult,
 } from '../../cluster/host/image/load-source.ts';
+import { openImages } from '../../cluster/host/image/place-images.ts';
 import { familiarReference, parseImageReference } from '../../cluster/node/image/reference.ts';
-import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { printStartMessage } from '../first-line.ts';
 import { shortId } from './image-list.ts';
 import { interruptible } from './image-pull.ts';
-import { openImages } from '../../cluster/host/image/place-images.ts';
 
 export interface LoadImagesOptions {
   readonly dataDir: string;

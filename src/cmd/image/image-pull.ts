@@ -1,13 +1,13 @@
 // `ordinal image pull`: the same pull as for a pod, with the user's logins.
-import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { errorMessage } from '../../core/base/errors.ts';
+import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
+import { openImages } from '../../cluster/host/image/place-images.ts';
 import type { MachineImages } from '../../cluster/node/image/machine-images.ts';
 import { familiarReference, parseImageReference } from '../../cluster/node/image/reference.ts';
-import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { shortId } from './image-list.ts';
-import { openImages } from '../../cluster/host/image/place-images.ts';
-import { createProgressLine } from './progress-line.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { errorMessage } from '../../core/base/errors.ts';
 import { INTERRUPTED, onStopSignal } from '../../core/base/until-stopped.ts';
+import { shortId } from './image-list.ts';
+import { createProgressLine } from './progress-line.ts';
 
 /**
  * Resolves with the exit code, which is 1 if any pull failed. A failure does not stop the other

@@ -1,16 +1,16 @@
 // `ordinal image rm` and `ordinal image prune`. Images that containers use are kept.
 import { existsSync } from 'node:fs';
-import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { OrdinalError } from '../../core/base/errors.ts';
-import { formatReference, parseImageReference } from '../../cluster/node/image/reference.ts';
-import type { StoredImage } from '../../cluster/node/image/store/image-records.ts';
-import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { findImage } from './image-list.ts';
 import { openExistingImageStore } from '../../cluster/host/image/place-images.ts';
 import { sharedImagesDirectory } from '../../cluster/host/image/share-images.ts';
 import { prunePushed } from '../../cluster/host/registry/prune-pushed.ts';
 import { PushedImages } from '../../cluster/host/registry/pushed-images.ts';
+import { formatReference, parseImageReference } from '../../cluster/node/image/reference.ts';
+import type { StoredImage } from '../../cluster/node/image/store/image-records.ts';
+import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
+import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { findImage } from './image-list.ts';
 
 /** Removes all named images, or none of them. */
 export async function removeImages(dataDir: string, names: readonly string[]): Promise<void> {

@@ -3,12 +3,12 @@ import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { unlessAborted } from '../../core/client/abort.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
+import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
 import type { Lesson } from '../../tools/lesson/lesson.ts';
 import { FAREWELL, STEPS, WELCOME } from '../../tools/lesson/steps.ts';
-import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { createLearner } from './learner.ts';
-import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
 import {
   answerText,
   eventText,

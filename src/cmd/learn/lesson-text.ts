@@ -1,13 +1,13 @@
 // The parts of the lesson as text for a terminal.
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { isInPath } from '../../core/shell/is-in-path.ts';
+import { ordinalEquivalent } from '../../core/shell/ordinal-equivalent.ts';
+import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { commandText } from '../../tools/explain/written.ts';
 import { type LessonCommand, type LessonEvent } from '../../tools/lesson/experiment-operations.ts';
 import type { Experiment } from '../../tools/lesson/experiment.ts';
 import type { Finding } from '../../tools/lesson/lesson.ts';
 import { MANIFESTS } from '../../tools/lesson/manifests.ts';
-import { ordinalCommand } from '../../core/shell/printed-commands.ts';
-import { isInPath } from '../../core/shell/is-in-path.ts';
-import { ordinalEquivalent } from '../../core/shell/ordinal-equivalent.ts';
 
 /** Longer lines are hard to read. */
 const WIDTH_MAX = 88;

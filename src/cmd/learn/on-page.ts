@@ -1,8 +1,8 @@
 // `ordinal learn`: the lesson in a browser, in the dashboard of `ordinal ui`.
 import { shellWord } from '../../core/base/pure/shell-words.ts';
+import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
 import { serveDashboard, type DashboardServerOptions } from '../dashboard/serve-dashboard.ts';
 import type { LearnOptions } from './in-terminal.ts';
-import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
 import { typedCommand } from './lesson-text.ts';
 
 /**

@@ -1,8 +1,8 @@
 // `ordinal lint` without an input: the applications of the current git repository.
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ProcessContextWithFolder } from '../../tools/lint/render/application-source.ts';
-import { readRepository, renderRepository } from '../../tools/lint/repository/read-repository.ts';
 import type { LintReport } from '../../tools/lint/report/report.ts';
+import { readRepository, renderRepository } from '../../tools/lint/repository/read-repository.ts';
 import type { OptionsFile } from '../options-file.ts';
 import type { RepositoryFlags } from '../repository-options.ts';
 import { warn } from '../until-interrupted.ts';

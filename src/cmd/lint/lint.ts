@@ -1,7 +1,11 @@
 // `ordinal lint`: prints what the rules find in an application, or in those of a repository.
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { InvalidManifestError } from '../../tools/lint/invalid-manifest-error.ts';
+import { unusedEntries } from '../../tools/lint/plan/acceptance.ts';
 import type { ProcessContextWithFolder } from '../../tools/lint/render/application-source.ts';
 import { findingLocationsOf, fieldFinder } from '../../tools/lint/render/finding-places.ts';
 import { lintSources } from '../../tools/lint/render/lint-sources.ts';
@@ -12,23 +16,19 @@ import {
   type ApplicationSources,
 } from '../../tools/lint/render/resolve-sources.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
-import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
-import { tryGitOutput } from '../../tools/lint/repository/git/run-git.ts';
-import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
-import { unusedEntries } from '../../tools/lint/plan/acceptance.ts';
 import { acceptEntryText, withAcceptEntries } from '../../tools/lint/report/entries.ts';
 import { lintMarkdown } from '../../tools/lint/report/markdown.ts';
 import { exitCodeOf } from '../../tools/lint/report/report.ts';
 import { lintSarif } from '../../tools/lint/report/sarif.ts';
 import { lintText } from '../../tools/lint/report/text.ts';
+import { tryGitOutput } from '../../tools/lint/repository/git/run-git.ts';
+import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { errorText } from '../command-line.ts';
 import { checkCommand } from '../commands/check.ts';
 import { applyOptionsFile, type OptionsFile } from '../options-file.ts';
 import { usesRepository, type RepositoryFlags } from '../repository-options.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import type { RepositoryInvocation } from './lint-repository.ts';
-import { InvalidManifestError } from '../../tools/lint/invalid-manifest-error.ts';
-import { OrdinalError } from '../../core/base/errors.ts';
 
 interface LintFlags extends RepositoryFlags {
   readonly output: 'text' | 'json' | 'markdown' | 'sarif';

@@ -2,25 +2,25 @@
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { helmReleaseOf, releaseNamespaceOf } from '../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
-import { commandOf } from '../../core/base/pure/command.ts';
-import { append } from '../../core/base/pure/lists.ts';
-import { commandWriter } from '../../core/shell/command-writer.ts';
-import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
-import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { isUnexamined } from '../../core/volume-guard/plan/reason.ts';
-import { plainKubectl } from '../../tools/explain/plan/command.ts';
-import { stepWriter } from '../../tools/explain/write-step.ts';
-import type { MoveEvent } from '../../tools/move/move.ts';
-import type { MemberForecast } from '../../tools/move/plan/forecast.ts';
-import type { SideView } from '../../tools/move/plan/view.ts';
 import {
   annotationOf,
   COPY_OF_ANNOTATION,
   MOVED_GATE,
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../core/api/ordinal/move-record.ts';
-import type { Preview } from '../../tools/move/preview.ts';
+import { commandOf } from '../../core/base/pure/command.ts';
+import { append } from '../../core/base/pure/lists.ts';
+import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { commandWriter } from '../../core/shell/command-writer.ts';
+import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
+import { isUnexamined } from '../../core/volume-guard/plan/reason.ts';
+import { plainKubectl } from '../../tools/explain/plan/command.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
 import type { MoveRequest } from '../../tools/move/move-state.ts';
+import type { MoveEvent } from '../../tools/move/move.ts';
+import type { MemberForecast } from '../../tools/move/plan/forecast.ts';
+import type { SideView } from '../../tools/move/plan/view.ts';
+import type { Preview } from '../../tools/move/preview.ts';
 import { textTable } from '../text-table.ts';
 
 /**

@@ -1,32 +1,32 @@
 // `ordinal move`: prints each step, and what is left behind.
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { programPath } from '../../cluster/host/program-path.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { readSetName, type SetName } from '../../tools/backup/objects/set-name.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../core/base/random.ts';
 import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
 import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { programPath } from '../../cluster/host/program-path.ts';
-import type { PodOperations } from '../../tools/move/pod-operations.ts';
+import { clusterArguments, commandWriter } from '../../core/shell/command-writer.ts';
+import { readSetName, type SetName } from '../../tools/backup/objects/set-name.ts';
+import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
+import type { MoveRequest } from '../../tools/move/move-state.ts';
 import { move } from '../../tools/move/move.ts';
 import { forecastOf } from '../../tools/move/plan/forecast.ts';
-import type { MoveSettings } from '../../tools/move/plan/pre-move-state.ts';
 import { operatedMoveAdvice } from '../../tools/move/plan/operated-recipe.ts';
-import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
+import type { MoveSettings } from '../../tools/move/plan/pre-move-state.ts';
+import type { PodOperations } from '../../tools/move/pod-operations.ts';
 import { preview } from '../../tools/move/preview.ts';
+import { withRequestTimeout } from '../../tools/move/request-timeout.ts';
 import { readSideView, type MoveCluster } from '../../tools/move/site.ts';
-import type { MoveRequest } from '../../tools/move/move-state.ts';
+import { contextText } from '../chosen-cluster.ts';
 import { terminalConfirmation } from '../confirm.ts';
 import { claimUsagesOf, readNodeSummaries } from '../df.ts';
 import { printStartMessage } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { finishedMoveText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
-import { withRequestTimeout } from '../../tools/move/request-timeout.ts';
-import { clusterArguments, commandWriter } from '../../core/shell/command-writer.ts';
-import { contextText } from '../chosen-cluster.ts';
 
 export interface MoveCommandOptions extends ClusterOptions {
   readonly to: string;

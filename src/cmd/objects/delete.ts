@@ -13,11 +13,13 @@ import {
   isNotFoundOrForbidden,
   type StatusError,
 } from '../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { commandOf, quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { poll } from '../../core/client/poll.ts';
+import { commandWriter } from '../../core/shell/command-writer.ts';
 import { deleteObject } from '../../core/volume-guard/guard.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { readClaimHolders } from '../../tools/objects/claim-holders.ts';
@@ -37,8 +39,6 @@ import { announceChange } from '../chosen-cluster.ts';
 import { reachCluster } from '../reach-cluster.ts';
 import { confirmRisks, printKeptClaims, type DataLossOptions } from './about-data.ts';
 import { printLine, printNote, reportRefusal } from './output.ts';
-import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
-import { commandWriter } from '../../core/shell/command-writer.ts';
 
 const POLICIES = { background: 'Background', foreground: 'Foreground', orphan: 'Orphan' } as const;
 

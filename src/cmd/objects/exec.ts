@@ -5,10 +5,10 @@ import type { HttpConnection } from '../../core/client/connection/http-transport
 import { execInPod } from '../../core/client/exec.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { openTerminal, type ContainerName } from '../../core/client/pod-streams.ts';
+import { enterRawMode } from '../../core/shell/raw-terminal.ts';
 import { chooseContainer } from '../../tools/objects/choose-container.ts';
 import { reachCluster } from '../reach-cluster.ts';
 import { printNote, write } from './output.ts';
-import { enterRawMode } from '../../core/shell/raw-terminal.ts';
 
 export interface ExecOptions extends ClusterOptions {
   readonly container?: string;

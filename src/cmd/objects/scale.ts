@@ -2,8 +2,11 @@
 import type { Scale } from '../../core/api/generated/types.ts';
 import { nameOf, namespacedName } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import { systemClock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import { scaleObject } from '../../core/client/scale-object.ts';
+import { reviewScaling } from '../../tools/apply/review-change.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import type { ScaleChange } from '../../tools/objects/plan/claim-fates.ts';
 import {
@@ -17,9 +20,6 @@ import { announceChange } from '../chosen-cluster.ts';
 import { reachCluster } from '../reach-cluster.ts';
 import { confirmRisks, printKeptClaims, type DataLossOptions } from './about-data.ts';
 import { printLine, reportRefusal } from './output.ts';
-import { reviewScaling } from '../../tools/apply/review-change.ts';
-import { stepWriter } from '../../tools/explain/write-step.ts';
-import { systemClock } from '../../core/base/clock.ts';
 
 export interface ScaleOptions extends DataLossOptions {
   readonly replicas: number;

@@ -1,11 +1,11 @@
 // The command line that every operator has: `ordinalset/program`.
 import { Command, InvalidArgumentError } from 'commander';
+import { openClusterAsController } from '../../cluster/host/connection/open-cluster.ts';
+import { writeProgramImage } from '../../cluster/host/image/program-image.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { type LogLevel, loggerAt } from '../../core/base/console-logger.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { applyManifests } from '../../core/client/apply-manifests.ts';
-import { openClusterAsController } from '../../cluster/host/connection/open-cluster.ts';
-import { type LogLevel, loggerAt } from '../../core/base/console-logger.ts';
-import { writeProgramImage } from '../../cluster/host/image/program-image.ts';
 import { createOperator } from '../../operator/framework/create-operator.ts';
 import {
   definitionsOf,
@@ -17,10 +17,10 @@ import {
   operatorManifests,
   type ManifestOptions,
 } from '../../operator/framework/operator-manifests.ts';
-import { durationOption, logLevelOption, nonEmpty, wholeNumber, listOption } from '../options.ts';
 import { CHART_FOLDER, writeNewFolder } from '../../operator/scaffold/new-folder.ts';
 import { projectFiles } from '../../operator/scaffold/project-files.ts';
 import { announceChange } from '../chosen-cluster.ts';
+import { durationOption, logLevelOption, nonEmpty, wholeNumber, listOption } from '../options.ts';
 
 /**
  * The entry point of an operator: runs its `run`, `manifests`, `chart` or `image` command, and then

@@ -1,4 +1,5 @@
 // `ordinal rollout`: finds the set, applies the timeout, and prints the result.
+import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import type { ControllerRevision } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -6,11 +7,11 @@ import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { statefulSets } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { parseObjectArguments } from '../../core/client/object-words.ts';
-import { templateAtRevision } from '../../statefulset/controller/plan/revisions.ts';
-import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { manifestText } from '../../operator/framework/manifest-text.ts';
+import { templateAtRevision } from '../../statefulset/controller/plan/revisions.ts';
 import { verifiedRolloutState } from '../../statefulset/rollout/checked-state.ts';
 import {
   failureOf,
@@ -26,11 +27,10 @@ import {
   undo,
   type RolloutTarget,
 } from '../../statefulset/rollout/rollout.ts';
-import { quotedCommand } from '../../core/base/pure/command.ts';
-import { textTable } from '../text-table.ts';
+import { stepWriter } from '../../tools/explain/write-step.ts';
 import { forChosenCluster, announceChange } from '../chosen-cluster.ts';
 import { confirmRisks, type DataLossOptions } from '../objects/about-data.ts';
-import { stepWriter } from '../../tools/explain/write-step.ts';
+import { textTable } from '../text-table.ts';
 import { explainWaits } from './explain-wait.ts';
 
 export interface RolloutOptions extends DataLossOptions {

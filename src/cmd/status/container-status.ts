@@ -1,6 +1,5 @@
 // `ordinal status` for a cluster in a container: the inner server's status, with the addresses that
 // it has on the host.
-import { OrdinalError } from '../../core/base/errors.ts';
 import type { ContainerRecord } from '../../cluster/host/container/container-record.ts';
 import { inspectContainer } from '../../cluster/host/container/container-state.ts';
 import {
@@ -13,8 +12,9 @@ import {
   type ForwardedPorts,
 } from '../../cluster/host/container/port-carrier.ts';
 import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { objectCountLines } from './status-lines.ts';
 
 /** The counterpart of `status` in status.ts. */

@@ -1,10 +1,10 @@
 // The lines that `ordinal status` prints about a cluster's objects, whether or not it runs in a
 // container.
-import { terminalLine } from '../../core/base/terminal-text.ts';
-import type { ClusterObjectCounts } from '../../cluster/host/container/inner-status.ts';
-import type { ListedLink } from '../../cluster/multicluster/link/list-links.ts';
 import { isInContainer } from '../../cluster/host/container/container-record.ts';
+import type { ClusterObjectCounts } from '../../cluster/host/container/inner-status.ts';
 import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
+import type { ListedLink } from '../../cluster/multicluster/link/list-links.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 
 export function objectCountLines(counts: ClusterObjectCounts, directory: DataDirectory): string[] {

@@ -1,30 +1,30 @@
 // `ordinal status`: is a server running on the data directory, and what does it hold?
 import { existsSync } from 'node:fs';
-import { findCondition } from '../../core/api/meta/conditions.ts';
-import { nodes, pods, statefulSets } from '../../core/api/resources.ts';
-import { systemClock } from '../../core/base/clock.ts';
-import { silentLogger } from '../../core/base/logger.ts';
-import { createClient } from '../../core/client/create-client.ts';
-import { createHttpTransport } from '../../core/client/connection/http-transport.ts';
-import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
 import { findObjectsWithFaults, formatTarget } from '../../cluster/faults/inject-faults.ts';
-import { listLinks } from '../../cluster/multicluster/link/list-links.ts';
 import { readContainerRecord } from '../../cluster/host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { readOwnerIfAny } from '../../cluster/host/directory/directory-owner.ts';
 import { isRemoteOwner } from '../../cluster/host/directory/owner-record.ts';
-import { statusInContainer } from './container-status.ts';
-import { objectCountLines } from './status-lines.ts';
-import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
-import { formatHttpStatus, httpStatus } from '../../cluster/host/lifecycle/machine-ports.ts';
-import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
-import { sudoCommand } from '../../cluster/host/lifecycle/root-cluster.ts';
 import {
   readServerRecord,
   type ServerRecord,
   type StoppingReport,
 } from '../../cluster/host/directory/server-record.ts';
+import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { formatHttpStatus, httpStatus } from '../../cluster/host/lifecycle/machine-ports.ts';
+import { sudoCommand } from '../../cluster/host/lifecycle/root-cluster.ts';
 import { describeWaiting } from '../../cluster/host/lifecycle/stop-report.ts';
+import { listLinks } from '../../cluster/multicluster/link/list-links.ts';
+import { findCondition } from '../../core/api/meta/conditions.ts';
+import { nodes, pods, statefulSets } from '../../core/api/resources.ts';
+import { systemClock } from '../../core/base/clock.ts';
+import { silentLogger } from '../../core/base/logger.ts';
+import { createHttpTransport } from '../../core/client/connection/http-transport.ts';
+import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
+import { createClient } from '../../core/client/create-client.ts';
+import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
+import { statusInContainer } from './container-status.ts';
+import { objectCountLines } from './status-lines.ts';
 
 export interface StatusOptions {
   readonly dataDir: string;

@@ -1,7 +1,7 @@
 // The ready message of `up`: for people, or as JSON for programs.
 import type { ReadyAnnouncement } from '../../cluster/host/lifecycle/announcement.ts';
-import { ordinalCommand, shell } from '../../core/shell/printed-commands.ts';
 import { isInPath } from '../../core/shell/is-in-path.ts';
+import { ordinalCommand, shell } from '../../core/shell/printed-commands.ts';
 import { KUBECTL_MISSING_HINT } from '../without-kubectl.ts';
 
 export function printClusterReady(announcement: ReadyAnnouncement): void {

@@ -2,10 +2,10 @@
 import fc from 'fast-check';
 import { beforeAll, describe, test } from 'vitest';
 import { loadSchemaCompilers } from '../../cluster/apiserver/custom-resources/load-schema-compilers.ts';
+import { rulesFor } from '../../cluster/apiserver/served-kinds.ts';
 import { assertDefined } from '../base/pure/assert.ts';
 import { arbitraryObjectOf } from './any-object.fixture.ts';
 import { NOW, ruleContext } from './kind-rules.fixture.ts';
-import { rulesFor } from '../../cluster/apiserver/served-kinds.ts';
 import { DecodeError } from './meta/decode-context.ts';
 import { decodeObject } from './meta/decode.ts';
 import { deepFreeze, type Json, type KubernetesObject } from './meta/object.ts';

@@ -1,12 +1,12 @@
 // Combines a kind's own rules with the rules that all kinds share: setting and validating system
 // metadata, incrementing the generation, and keeping or resetting the status.
 import type { Causes } from './core/field-rules.ts';
-import type { FieldGetter, KindRules, NameRule, RuleContext } from './kind-rules.ts';
 import {
   pathSegmentName,
   validateObjectMeta,
   validateObjectMetaUpdate,
 } from './core/object-meta-validation.ts';
+import type { FieldGetter, KindRules, NameRule, RuleContext } from './kind-rules.ts';
 import { firstCauses } from './meta/field-errors.ts';
 import { decodedEqual } from './meta/json-equal.ts';
 import type { KubernetesObject } from './meta/object.ts';

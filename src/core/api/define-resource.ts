@@ -1,6 +1,6 @@
 // Builds the entries of the resource table.
-import type { ResourceDefinition, Verb } from './resource-definition.ts';
 import type { KubernetesObject } from './meta/object.ts';
+import type { ResourceDefinition, Verb } from './resource-definition.ts';
 
 /** The verbs that most resources support. */
 // prettier-ignore

@@ -1,6 +1,6 @@
 // For tests: takes objects through the rules in the order the API server does.
-import { assert, assertDefined } from '../base/pure/assert.ts';
 import { servedKinds } from '../../cluster/apiserver/served-kinds.ts';
+import { assert, assertDefined } from '../base/pure/assert.ts';
 import type { KindRules, RuleContext } from './kind-rules.ts';
 import { decodeObject } from './meta/decode.ts';
 import type { JsonObject, KubernetesObject } from './meta/object.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { create, decoded, ruleContext, rulesOf, rulesByName } from './kind-rules.fixture.ts';
 import { servedKinds } from '../../cluster/apiserver/served-kinds.ts';
+import { create, decoded, ruleContext, rulesOf, rulesByName } from './kind-rules.fixture.ts';
 import { builtinResources } from './resources.ts';
 
 const names = [...rulesByName.keys()];

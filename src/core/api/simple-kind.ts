@@ -1,16 +1,15 @@
 // Builds the rules of kinds that the server only stores: metadata, required fields and immutable
 // fields. Decoding checks types and unknown fields.
-import { addAll } from './meta/add-all.ts';
-import type { StatusCause } from './generated/types.ts';
-import type { Causes } from './core/field-rules.ts';
-import { immutable } from './core/field-rules.ts';
+import { immutable, type Causes } from './core/field-rules.ts';
 import {
   subdomainName,
   validateObjectMeta,
   validateMetadataUpdate,
 } from './core/object-meta-validation.ts';
 import { defineKind, specDiffers, type KindDefinition } from './define-kind.ts';
+import type { StatusCause } from './generated/types.ts';
 import type { KindRules } from './kind-rules.ts';
+import { addAll } from './meta/add-all.ts';
 import { fieldPath, required } from './meta/field-errors.ts';
 import type { KubernetesObject } from './meta/object.ts';
 

@@ -1,11 +1,11 @@
 // Distinguishes a misspelt kind or apiVersion from a custom resource whose CRD is not installed
 // yet.
+import { isSpeltLike } from '../base/pure/misspelling.ts';
 import type { CustomResourceDefinition } from './generated/types.ts';
 import type { KubernetesObject } from './meta/object.ts';
 import { ordinalSets } from './ordinal/any-set.ts';
 import { groupVersion } from './resource-definition.ts';
 import { builtinResources } from './resources.ts';
-import { isSpeltLike } from '../base/pure/misspelling.ts';
 
 interface KnownKinds {
   /** The kinds that the server has in the manifest's apiVersion. */

@@ -1,12 +1,16 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { LogFields, Logger } from '../base/logger.ts';
-import { silentLogger } from '../base/logger.ts';
-import { MetricRegistry } from '../base/metric-registry.ts';
+import { silentLogger, type LogFields, type Logger } from '../base/logger.ts';
 import { ManualClock } from '../base/manual-clock.ts';
-import type { Controller, ControllerOptions, ReconcileResult } from './controller-context.ts';
-import { TerminalError, TransientError } from './controller-context.ts';
+import { MetricRegistry } from '../base/metric-registry.ts';
+import {
+  TerminalError,
+  TransientError,
+  type Controller,
+  type ControllerOptions,
+  type ReconcileResult,
+} from './controller-context.ts';
 import { createController } from './controller.ts';
 import { settle } from './testing/settle.ts';
 

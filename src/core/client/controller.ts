@@ -2,11 +2,15 @@
 // else in microtasks, so that a run under simulated time is repeatable.
 import type { Metric } from '../base/metric-registry.ts';
 import { aborted } from './abort.ts';
-import type { Controller, ControllerOptions } from './controller-context.ts';
-import { TerminalError, TransientError } from './controller-context.ts';
+import {
+  TerminalError,
+  TransientError,
+  type Controller,
+  type ControllerOptions,
+} from './controller-context.ts';
 import { createFailureLog } from './failure-log.ts';
-import { WorkQueue } from './workqueue.ts';
 import { StopSignals } from './stop-signals.ts';
+import { WorkQueue } from './workqueue.ts';
 
 /** Has the same name and result labels as in controller-runtime. */
 const CALLS: Metric = {

@@ -1,9 +1,12 @@
 // The client over any transport: paths from the resource table, queries from the selections.
 import type { DeleteOptions, Status } from '../api/generated/types.ts';
-import { namespacedName, type KubernetesList, type KubernetesObject } from '../api/meta/object.ts';
-import { namespaceOf } from '../api/meta/object.ts';
-import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { groupVersion, resourcePath } from '../api/resource-definition.ts';
+import {
+  namespacedName,
+  namespaceOf,
+  type KubernetesList,
+  type KubernetesObject,
+} from '../api/meta/object.ts';
+import { groupVersion, resourcePath, type ResourceDefinition } from '../api/resource-definition.ts';
 import type {
   Client,
   ListSelection,
@@ -13,8 +16,8 @@ import type {
   WriteOptions,
 } from './client.ts';
 import { dropNullFields } from './drop-null-fields.ts';
-import { withKindInErrors } from './not-served.ts';
 import type { NamedClient } from './named-client.ts';
+import { withKindInErrors } from './not-served.ts';
 import type { Transport, TransportRequest } from './transport.ts';
 
 const PATCH_CONTENT_TYPES: Record<PatchType, string> = {

@@ -10,8 +10,7 @@ import type { Runnable } from '../base/runnable.ts';
 import type { EventRecorder } from './controller-context.ts';
 import { createClient } from './create-client.ts';
 import { createEventRecorder } from './event-recorder.ts';
-import type { FakeApi } from './testing/fake-api.ts';
-import { createFakeApi } from './testing/fake-api.ts';
+import { createFakeApi, type FakeApi } from './testing/fake-api.ts';
 import { settle } from './testing/settle.ts';
 
 let clock: ManualClock;

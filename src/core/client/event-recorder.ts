@@ -1,8 +1,7 @@
 // Writes events in order, in the background. If the API server is unreachable, it retries and
 // eventually drops them, but never throws.
 import type { Event, ObjectReference } from '../api/generated/types.ts';
-import type { KubernetesObject } from '../api/meta/object.ts';
-import { nameOf } from '../api/meta/object.ts';
+import { nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import {
   isAlreadyExists,
   isNamespaceTerminating,
@@ -15,8 +14,7 @@ import { errorMessage } from '../base/errors.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { ResourceClient } from './client.ts';
 import type { CreateEventRecorder, EventRecorder } from './controller-context.ts';
-import type { CorrelatedEvent, EventOccurrence } from './event-correlator.ts';
-import { EventCorrelator } from './event-correlator.ts';
+import { EventCorrelator, type CorrelatedEvent, type EventOccurrence } from './event-correlator.ts';
 
 /** The same limits as in client-go. */
 const QUEUE_MAX = 1000;

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { issueServer, makeAuthority } from '../pki/certificate-authority.ts';
 import { systemClock } from '../base/clock.ts';
-import { execInPod } from './exec.ts';
+import { issueServer, makeAuthority } from '../pki/certificate-authority.ts';
 import { trustedCaCertificates } from './connection/trusted-cas.ts';
+import { execInPod } from './exec.ts';
 
 const nowMs = systemClock.now();
 const authority = makeAuthority(nowMs, 'ca');

@@ -1,8 +1,13 @@
 // Runs a command in a container, and returns its exit code only if it is known to have finished.
 import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
-import { brokenStream, ExecFailure, execStream } from './exec-stream.ts';
-import type { ExecCommand, ExecOutcome } from './exec-stream.ts';
+import {
+  brokenStream,
+  ExecFailure,
+  execStream,
+  type ExecCommand,
+  type ExecOutcome,
+} from './exec-stream.ts';
 
 export type { ExecCommand, ExecOutcome };
 

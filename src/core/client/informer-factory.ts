@@ -1,7 +1,6 @@
 // One informer per resource and selection, shared by all controllers of a process.
 import type { KubernetesObject } from '../api/meta/object.ts';
-import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { groupVersion } from '../api/resource-definition.ts';
+import { groupVersion, type ResourceDefinition } from '../api/resource-definition.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';

@@ -1,8 +1,8 @@
 // Finds the resource path of a built-in or custom kind through discovery.
 import { isJsonObject, type KubernetesObject } from '../api/meta/object.ts';
+import { isNotFound } from '../api/meta/status-error.ts';
 import { groupVersion } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
-import { isNotFound } from '../api/meta/status-error.ts';
 import type { Client } from './client.ts';
 
 export interface ServedKind {

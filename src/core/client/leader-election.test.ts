@@ -1,14 +1,16 @@
 import { beforeEach, expect, test } from 'vitest';
+import { configMaps, leases } from '../api/resources.ts';
 import type { Clock } from '../base/clock.ts';
 import { silentLogger } from '../base/logger.ts';
 import { ManualClock } from '../base/manual-clock.ts';
 import { seededRandom } from '../base/random.ts';
-import { configMaps, leases } from '../api/resources.ts';
 import { createClient } from './create-client.ts';
-import type { LeaderElectionOptions, LeaderElector } from './leader-election.ts';
-import { createLeaderElector } from './leader-election.ts';
-import type { FakeApi } from './testing/fake-api.ts';
-import { createFakeApi } from './testing/fake-api.ts';
+import {
+  createLeaderElector,
+  type LeaderElectionOptions,
+  type LeaderElector,
+} from './leader-election.ts';
+import { createFakeApi, type FakeApi } from './testing/fake-api.ts';
 import { settle } from './testing/settle.ts';
 import { createWriteFence } from './write-fence.ts';
 

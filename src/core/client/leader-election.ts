@@ -5,12 +5,11 @@
 import type { Lease, LeaseSpec, OwnerReference } from '../api/generated/types.ts';
 import { isNotFound, isNotFoundOrConflict } from '../api/meta/status-error.ts';
 import { leases } from '../api/resources.ts';
-import { assert } from '../base/pure/assert.ts';
-import type { Clock } from '../base/clock.ts';
-import { sleep } from '../base/clock.ts';
-import { formatMicroTime } from '../base/pure/time.ts';
+import { sleep, type Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
+import { assert } from '../base/pure/assert.ts';
+import { formatMicroTime } from '../base/pure/time.ts';
 import type { Random } from '../base/random.ts';
 import type { Runnable } from '../base/runnable.ts';
 import { aborted, unlessAborted } from './abort.ts';

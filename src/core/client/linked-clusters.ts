@@ -1,8 +1,12 @@
 // Clients for linked clusters (`ordinal link`). Each link's Secret is watched separately on first
 // use, so no permission for the other Secrets is needed.
 import { jsonEqual } from '../api/meta/json-equal.ts';
-import { LINK_NAMESPACE, linkObjectName, readLink } from '../api/multicluster/link-secret.ts';
-import type { Link } from '../api/multicluster/link-secret.ts';
+import {
+  LINK_NAMESPACE,
+  linkObjectName,
+  readLink,
+  type Link,
+} from '../api/multicluster/link-secret.ts';
 import { secrets } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Runnable } from '../base/runnable.ts';

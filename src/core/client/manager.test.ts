@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
-import { leases, pods } from '../api/resources.ts';
 import { statusError } from '../api/meta/status-error.ts';
+import { leases, pods } from '../api/resources.ts';
 import { silentLogger } from '../base/logger.ts';
 import { ManualClock } from '../base/manual-clock.ts';
 import { seededRandom } from '../base/random.ts';

@@ -1,12 +1,11 @@
 // Runs a group of controllers over shared informers. With leader election, they run only while this
 // process is the leader, and it is the leader only while its caches are usable.
-import { inSequence, stopAll, type Runnable } from '../base/runnable.ts';
 import { errorMessage } from '../base/errors.ts';
+import { inSequence, stopAll, type Runnable } from '../base/runnable.ts';
+import { aborted } from './abort.ts';
 import { untilCachesUsable, whileCachesUsable } from './cache-health.ts';
 import type { InformerFactory } from './informer.ts';
-import type { LeaderElectionOptions } from './leader-election.ts';
-import { createLeaderElector } from './leader-election.ts';
-import { aborted } from './abort.ts';
+import { createLeaderElector, type LeaderElectionOptions } from './leader-election.ts';
 
 export interface ManagerOptions {
   readonly informers: InformerFactory;

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { KubernetesObject } from '../api/meta/object.ts';
-import { nameOf } from '../api/meta/object.ts';
+import { nameOf, type KubernetesObject } from '../api/meta/object.ts';
 import { ObjectCache } from './object-cache.ts';
 
 const object = (namespace: string, name: string, labels = {}): KubernetesObject => ({

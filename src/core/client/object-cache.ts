@@ -1,6 +1,5 @@
 // The store of an informer: objects by key, namespace and index. The informer calls the handlers.
-import type { KubernetesObject } from '../api/meta/object.ts';
-import { keyOf, namespaceOf } from '../api/meta/object.ts';
+import { keyOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
 import { assert, assertDefined } from '../base/pure/assert.ts';
 import type { Lister } from './informer.ts';
 

@@ -4,8 +4,8 @@ import { statusError } from '../api/meta/status-error.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { ManualClock } from '../base/manual-clock.ts';
 import { createClient } from './create-client.ts';
-import { OUTAGE_MS_MAX } from './outage.ts';
 import { withOutageRetries } from './outage-retries.ts';
+import { OUTAGE_MS_MAX } from './outage.ts';
 import { passTimeUntil } from './testing/pass-time.ts';
 import type { Transport, TransportRequest } from './transport.ts';
 

@@ -5,9 +5,10 @@ import {
   ignoring,
   isAlreadyExists,
   isForbidden,
+  isNotFound,
   isNotFoundOrForbidden,
+  StatusError,
 } from '../api/meta/status-error.ts';
-import { isNotFound, StatusError } from '../api/meta/status-error.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { createClient } from './create-client.ts';
 import type { OpenCluster } from './open-cluster.ts';

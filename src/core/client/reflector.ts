@@ -2,24 +2,27 @@
 // It retries with back-off after resets, 410, silence and invalid responses. The sink sees complete
 // states and single changes, in order. The timings are those of client-go's reflector (API-510 …
 // API-514).
-import type { JsonObject, KubernetesObject } from '../api/meta/object.ts';
-import { deepFreeze, isJsonObject, keyOf } from '../api/meta/object.ts';
 import type { Status } from '../api/generated/types.ts';
+import {
+  deepFreeze,
+  isJsonObject,
+  keyOf,
+  type JsonObject,
+  type KubernetesObject,
+} from '../api/meta/object.ts';
 import { isExpired, StatusError } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { backoffMs } from '../base/pure/backoff.ts';
-import { monotonicMs, type Clock } from '../base/clock.ts';
-import { sleep } from '../base/clock.ts';
+import { monotonicMs, sleep, type Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
+import { backoffMs } from '../base/pure/backoff.ts';
 import type { Random } from '../base/random.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { Client, ListSelection, ResourceClient, WatchSelection } from './client.ts';
 import type { InformerFailure, InformerSelection } from './informer.ts';
 import { listAll } from './list-all.ts';
 import type { WatchEvent } from './transport.ts';
-import type { WatchEnd } from './watch-session.ts';
-import { runWatch } from './watch-session.ts';
+import { runWatch, type WatchEnd } from './watch-session.ts';
 
 /** Where the reflector puts what it learns. Called synchronously; must not throw. */
 export interface ReflectorSink<T> {

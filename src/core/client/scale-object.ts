@@ -1,6 +1,6 @@
 // Sets the number of replicas of any kind that has the subresource `scale`.
-import type { ResourceClient } from './client.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
+import type { ResourceClient } from './client.ts';
 
 export async function scaleObject<T extends KubernetesObject>(
   api: ResourceClient<T>,

@@ -1,9 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ConfigMap } from '../api/generated/types.ts';
-import type { JsonObject } from '../api/meta/object.ts';
-import { nameOf } from '../api/meta/object.ts';
-import type { StatusError } from '../api/meta/status-error.ts';
-import { statusError } from '../api/meta/status-error.ts';
+import { nameOf, type JsonObject } from '../api/meta/object.ts';
+import { statusError, type StatusError } from '../api/meta/status-error.ts';
 import { configMaps } from '../api/resources.ts';
 import { silentLogger } from '../base/logger.ts';
 import { ManualClock } from '../base/manual-clock.ts';
@@ -11,10 +9,9 @@ import { seededRandom } from '../base/random.ts';
 import type { Client } from './client.ts';
 import { createClient } from './create-client.ts';
 import { SharedInformer } from './shared-informer.ts';
-import type { TransportRequest, WatchHandler } from './transport.ts';
-import type { FakeApi } from './testing/fake-api.ts';
-import { createFakeApi } from './testing/fake-api.ts';
+import { createFakeApi, type FakeApi } from './testing/fake-api.ts';
 import { settle } from './testing/settle.ts';
+import type { TransportRequest, WatchHandler } from './transport.ts';
 
 let clock: ManualClock;
 let api: FakeApi;

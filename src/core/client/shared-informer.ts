@@ -1,15 +1,13 @@
 // An informer: a reflector that feeds a cache and event handlers. Delivery is synchronous, so a
 // handler always finds its event in the cache.
-import type { KubernetesObject } from '../api/meta/object.ts';
-import { deepFreeze, keyOf, uidOf } from '../api/meta/object.ts';
+import { deepFreeze, keyOf, uidOf, type KubernetesObject } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import { errorMessage } from '../base/errors.ts';
 import type { Clock, Timer } from '../base/clock.ts';
+import { errorMessage } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { EventHandler, Informer, InformerFailure, Lister } from './informer.ts';
 import { ObjectCache } from './object-cache.ts';
-import type { ReflectorOptions } from './reflector.ts';
-import { Reflector } from './reflector.ts';
+import { Reflector, type ReflectorOptions } from './reflector.ts';
 
 type Change<T> = (handler: EventHandler<T>) => void;
 

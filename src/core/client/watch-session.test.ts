@@ -1,9 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import { ManualClock } from '../base/manual-clock.ts';
-import type { WatchHandler, WatchStream } from './transport.ts';
-import type { WatchEnd } from './watch-session.ts';
-import { runWatch } from './watch-session.ts';
 import { settle } from './testing/settle.ts';
+import type { WatchHandler, WatchStream } from './transport.ts';
+import { runWatch, type WatchEnd } from './watch-session.ts';
 
 const bookmark = { type: 'BOOKMARK' as const, object: {} };
 let clock: ManualClock;

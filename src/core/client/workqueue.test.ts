@@ -1,5 +1,5 @@
-import { beforeEach, describe, expect, test } from 'vitest';
 import fc from 'fast-check';
+import { beforeEach, describe, expect, test } from 'vitest';
 import type { Clock } from '../base/clock.ts';
 import { ManualClock } from '../base/manual-clock.ts';
 import { WorkQueue } from './workqueue.ts';

@@ -1,7 +1,7 @@
 // The FIFO queue between event handlers and workers. A key is queued at most once and processed by
 // one worker at a time. It is requeued if added during processing (SS-806, SS-836).
-import { backoffMs } from '../base/pure/backoff.ts';
 import { monotonicMs, type Clock, type Timer } from '../base/clock.ts';
+import { backoffMs } from '../base/pure/backoff.ts';
 import { TokenBucket } from './rate-limiter.ts';
 
 /** SS-837: per key 5 ms x 2^n up to 1000 s; in total 10 a second with a burst of 100. */

@@ -1,8 +1,8 @@
 // Stops a leader's writes as soon as its lease may be lost, so that none arrives in the next
 // leader's term. Pending requests are aborted. Each write also checks the clock, in case the whole
 // process was paused.
-import { OrdinalError } from '../base/errors.ts';
 import type { Clock } from '../base/clock.ts';
+import { OrdinalError } from '../base/errors.ts';
 import type { Transport, TransportRequest } from './transport.ts';
 
 export interface WriteFence {

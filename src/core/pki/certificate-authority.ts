@@ -8,12 +8,12 @@ import {
 import {
   contextTag,
   DER,
-  requirePart,
   partsOf,
   readDer,
   readOid,
+  requirePart,
+  type DerValue,
 } from '../api/certificates/der.ts';
-import type { DerValue } from '../api/certificates/der.ts';
 import { parseIp } from '../api/meta/ip-address.ts';
 import {
   alternativeNames,

@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
-import { withLocalInvocation, programInvocation, quoteForUserShell } from './printed-commands.ts';
 import {
   clusterLocationArguments,
   resolveClusterLocation,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { withLocalInvocation, programInvocation, quoteForUserShell } from './printed-commands.ts';
 
 const before = { ...process.env };
 afterEach(() => {

@@ -1,4 +1,5 @@
 // Waits until the container of a helper's Job runs, and reports within seconds why it does not.
+import { claimNames } from '../api/core/volume/claims-of-pod.ts';
 import type { Event, OwnerReference, Pod } from '../api/generated/types.ts';
 import { nameOf, uidOf, controllerOf, isTerminating } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
@@ -7,11 +8,10 @@ import { monotonicMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { pollUntilDefined } from '../client/poll.ts';
-import { NodeWait } from './node-wait.ts';
-import { progressOf } from './plan/pod-progress.ts';
-import { timeoutOf, type OperationContext } from './operation-context.ts';
-import { claimNames } from '../api/core/volume/claims-of-pod.ts';
 import { BACKUP_MANAGER } from './leased-job.ts';
+import { NodeWait } from './node-wait.ts';
+import { timeoutOf, type OperationContext } from './operation-context.ts';
+import { progressOf } from './plan/pod-progress.ts';
 import { SecondMountRefused } from './second-mount.ts';
 
 /**

@@ -3,6 +3,7 @@ import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import { nameOf, namespaceOf } from '../api/meta/object.ts';
 import { isBlock } from '../api/storage/volume-disk.ts';
 import { OrdinalError } from '../base/errors.ts';
+import { quoted } from '../base/pure/command.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { volumeBeingBound } from '../volume-guard/guard.ts';
 import {
@@ -15,7 +16,6 @@ import {
 } from '../volume-guard/plan/judge-emptiness.ts';
 import { emptinessIfUnbound } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
-import { quoted } from '../base/pure/command.ts';
 import { type DataKind, STAGING_DIRECTORY } from './archive-scripts.ts';
 import { repeatIfBroken } from './broken-script.ts';
 import {
@@ -27,9 +27,9 @@ import {
   type HelperPodRequirements,
   outputOf,
 } from './helper-job.ts';
+import type { OperationContext } from './operation-context.ts';
 import { withoutPlacement } from './plan/placement.ts';
 import { abbreviatedList } from './plan/tar-messages.ts';
-import type { OperationContext } from './operation-context.ts';
 
 export async function examineVolumeAt(
   shell: Shell,

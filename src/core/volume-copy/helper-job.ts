@@ -14,11 +14,11 @@ import { admitHelper, type HelperAdmissionRequest } from './admission.ts';
 import { awaitHelper, CLAIMS_GATE } from './await-start.ts';
 import { repeatIfBroken } from './broken-script.ts';
 import { HELPER_CONTAINER, HelperShell, type Streams } from './helper-shell.ts';
+import { refusalOfJob } from './job-refusal.ts';
 import { createLeasedJob, newJobName, type LeasedJob } from './leased-job.ts';
 import { dropMemberLabels } from './member-labels.ts';
-import { DEFAULT_HELPER_IMAGE, type HelperVolume } from './plan/helper-pod.ts';
 import type { OperationContext } from './operation-context.ts';
-import { refusalOfJob } from './job-refusal.ts';
+import { DEFAULT_HELPER_IMAGE, type HelperVolume } from './plan/helper-pod.ts';
 import { runningLevelOf, runThroughApi } from './selinux-level.ts';
 
 export interface HelperRequest extends Omit<HelperAdmissionRequest, 'name' | 'container'> {

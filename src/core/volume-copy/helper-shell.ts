@@ -1,18 +1,18 @@
 // Runs scripts in a helper pod, and waits for that pod after a connection to it has broken.
 import type { Pod } from '../api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../api/meta/object.ts';
-import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { pods } from '../api/resources.ts';
+import { errorMessage, OrdinalError } from '../base/errors.ts';
 import { systemRandom } from '../base/random.ts';
+import { withTimeout } from '../base/with-timeout.ts';
 import { ExecFailure, StreamFailure } from '../client/exec-stream.ts';
 import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { OutageRetrier, ServerUnavailableError } from '../client/outage.ts';
-import { withTimeout } from '../base/with-timeout.ts';
 import { BrokenScript, commandWithScriptId, stopScript } from './broken-script.ts';
 import { interruptionsWithoutKubelet } from './leased-job.ts';
-import { progressOf } from './plan/pod-progress.ts';
 import type { OperationContext } from './operation-context.ts';
+import { progressOf } from './plan/pod-progress.ts';
 
 export const HELPER_CONTAINER = 'volumes';
 /**

@@ -5,13 +5,13 @@ import { uidOf } from '../api/meta/object.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import { jobs } from '../api/other-resources.ts';
 import { monotonicMs, systemClock } from '../base/clock.ts';
+import { quotedCommand } from '../base/pure/command.ts';
 import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { pollUntilDefined } from '../client/poll.ts';
-import { quotedCommand } from '../base/pure/command.ts';
-import { HelperLost } from './start-again.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
+import { HelperLost } from './start-again.ts';
 
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export const BACKUP_MANAGER = 'ordinal-backup';

@@ -1,6 +1,6 @@
 // Decides how long a pod that cannot be scheduled is worth waiting for.
-import { isConditionTrue } from '../api/meta/conditions.ts';
 import type { Node } from '../api/generated/types.ts';
+import { isConditionTrue } from '../api/meta/conditions.ts';
 import { nameOf } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { configMaps, nodes } from '../api/resources.ts';

@@ -5,17 +5,23 @@ import { OrdinalError } from '../base/errors.ts';
 import { repeatIfBroken } from './broken-script.ts';
 import { checkWritable, reportStorageEntries } from './examine-volume.ts';
 import { outputOf, outputOrThrow, type Shell } from './helper-job.ts';
+import type { OperationContext } from './operation-context.ts';
 import { ArchiveSize } from './plan/archive-size.ts';
-import { freeSpaceScript, stagedPathOf, stageScript, swapScript } from './replace-scripts.ts';
-import { unstageScript, usedSpaceScript } from './replace-scripts.ts';
+import {
+  freeSpaceScript,
+  stagedPathOf,
+  stageScript,
+  swapScript,
+  unstageScript,
+  usedSpaceScript,
+} from './replace-scripts.ts';
 import {
   emptyVolume,
   inspectArchive,
   writeArchive,
+  type IncomingArchive,
   type WithWritablePath,
 } from './volume-archive.ts';
-import type { IncomingArchive } from './volume-archive.ts';
-import type { OperationContext } from './operation-context.ts';
 
 /**
  * The factor added to the estimated size, because file systems need extra space for large

@@ -1,13 +1,23 @@
 // Archives written and read by the scripts of the helper pod, run on this machine.
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { noGnuPrograms, skipWithout } from '../../cluster/node/runtime/needs-tools.fixture.ts';
+import { skipFor } from '../../cluster/node/runtime/skip-reasons.fixture.ts';
 import { SCRIPT_END_LINE_PREFIX, type ArchiveFormat } from './archive-scripts.ts';
 import { BrokenScript } from './broken-script.ts';
 import { COPY_PREFLIGHT_SCRIPT, copyScript } from './copy-scripts.ts';
@@ -16,16 +26,14 @@ import { checkWritable } from './examine-volume.ts';
 import type { Shell } from './helper-job.ts';
 import type { Streams } from './helper-shell.ts';
 import { localShell, WITHOUT_CHOWN, writableTestPath } from './local-shell.fixture.ts';
+import { operationContextOf } from './operation-context.ts';
 import {
   checkReplacement,
   replaceVolumeContents,
   stageArchive,
   removeStagedFiles,
 } from './replace-volume.ts';
-import { checkTools, emptyVolume, readArchive } from './volume-archive.ts';
-import { writeArchive } from './volume-archive.ts';
-import { operationContextOf } from './operation-context.ts';
-import { skipFor } from '../../cluster/node/runtime/skip-reasons.fixture.ts';
+import { checkTools, emptyVolume, readArchive, writeArchive } from './volume-archive.ts';
 
 let root: string;
 let warnings: string[];

@@ -12,27 +12,26 @@ import {
   CONTENT_DIGEST_LINE_PREFIX,
   DIGEST_LINE_PREFIX,
   emptyVolumeScript,
-} from './archive-scripts.ts';
-import {
   FAILURE_LINE_PREFIX,
   inspectScript,
   LIST_TOOLS_SCRIPT,
   listScript,
   packScript,
-} from './archive-scripts.ts';
-import {
-  SCRIPT_END_LINE_PREFIX,
   packSelection,
+  SCRIPT_END_LINE_PREFIX,
   unpackScript,
   withBoundedInput,
+  type ArchiveFormat,
+  type Compression,
+  type DataKind,
+  type FileSelection,
+  type SelectionOutput,
 } from './archive-scripts.ts';
-import type { Compression, DataKind, ArchiveFormat } from './archive-scripts.ts';
-import type { FileSelection, SelectionOutput } from './archive-scripts.ts';
 import { decompress } from './decompress.ts';
 import { outputOf, type Shell } from './helper-job.ts';
+import { timeoutOf, type OperationContext } from './operation-context.ts';
 import { OutputReceipt } from './output-receipt.ts';
 import { abbreviatedList, summarizeExtraction } from './plan/tar-messages.ts';
-import { timeoutOf, type OperationContext } from './operation-context.ts';
 
 export interface MountedVolume extends ArchiveFormat {
   readonly path: string;

@@ -12,8 +12,8 @@ import {
 } from '../api/meta/object.ts';
 import { isInvalid, isNotFound } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
-import type { Client, ResourceClient } from '../client/client.ts';
 import { changesBetween, ListMemory } from '../base/pure/list-memory.ts';
+import type { Client, ResourceClient } from '../client/client.ts';
 import { joinErrors } from './slow-start.ts';
 
 export interface AdoptionOptions<T extends KubernetesObject> {

@@ -11,11 +11,11 @@ import type {
   ReconcileResult,
 } from '../../core/client/controller-context.ts';
 import { createQueueController, WORKERS } from '../../core/client/controller.ts';
+import type { Named } from '../../core/client/named-client.ts';
 import { watchMapped, watchObjects, watchOwned } from '../../core/client/watches.ts';
 import { BlockedError } from './blocked-error.ts';
 import { withReconcileMetrics, publishQueueDepth } from './controller-metrics.ts';
 import { FinalizerKeeper, type Finalizers } from './finalizer-keeper.ts';
-import type { Named } from '../../core/client/named-client.ts';
 import { objectGauges } from './object-gauges.ts';
 import { reconcileContext, type NamedContext, type OperatorContext } from './reconcile-context.ts';
 

@@ -2,11 +2,14 @@
 // election.
 import { hostname } from 'node:os';
 import { systemClock } from '../../core/base/clock.ts';
+import { createConsoleLogger } from '../../core/base/console-logger.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import { MetricRegistry, type Metric } from '../../core/base/metric-registry.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { inSequence, stopAll, type Runnable } from '../../core/base/runnable.ts';
+import { untilSignal } from '../../core/base/until-stopped.ts';
+import { BUILD, VERSION } from '../../core/base/version.ts';
 import { unusableCaches } from '../../core/client/cache-health.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
@@ -18,9 +21,6 @@ import type { LeaderElectionOptions } from '../../core/client/leader-election.ts
 import { createManager } from '../../core/client/manager.ts';
 import { limitRequests } from '../../core/client/request-limit.ts';
 import { createWriteFence } from '../../core/client/write-fence.ts';
-import { createConsoleLogger } from '../../core/base/console-logger.ts';
-import { untilSignal } from '../../core/base/until-stopped.ts';
-import { BUILD, VERSION } from '../../core/base/version.ts';
 import type { OperatorDefinition } from './define-operator.ts';
 import { inNamespaces } from './in-namespaces.ts';
 import { createMetricsServer } from './metrics-server.ts';

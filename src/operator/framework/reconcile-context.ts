@@ -14,8 +14,8 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import type { ControllerContext, EventRecorder } from '../../core/client/controller-context.ts';
 import type { Informer, Lister } from '../../core/client/informer.ts';
-import type { Transport } from '../../core/client/transport.ts';
 import type { Named, NamedClient } from '../../core/client/named-client.ts';
+import type { Transport } from '../../core/client/transport.ts';
 import type { Gauge } from './object-gauges.ts';
 
 export interface OperatorContext extends ControllerContext {

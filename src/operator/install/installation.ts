@@ -1,12 +1,12 @@
 // The objects that `ordinal install` prints: the controller, the database operators, their CRDs,
 // and what protects the CRDs.
+import { loadOperators } from '../../cluster/host/bundled-operators.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { aggregatedRoles } from '../../core/api/ordinal/aggregated-roles.ts';
 import { MISTAKES_POLICY, mistakesPolicy } from '../../core/api/ordinal/mistakes-policy.ts';
 import type { OperatorName } from '../../core/api/ordinal/operator-names.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { BUILD, VERSION } from '../../core/base/version.ts';
-import { loadOperators } from '../../cluster/host/bundled-operators.ts';
 import { definitionsOf, type OperatorDefinition } from '../framework/define-operator.ts';
 import {
   METRICS_PORT,

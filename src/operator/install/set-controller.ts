@@ -5,6 +5,7 @@ import { ordinalSetDefinition } from '../../core/api/ordinal/ordinalset-definiti
 import { assertDefined } from '../../core/base/pure/assert.ts';
 import { inSequence, type Runnable } from '../../core/base/runnable.ts';
 import { connectByHttp, followLinks } from '../../core/client/linked-clusters.ts';
+import { runInPodViaApi } from '../../core/workload/run-hook.ts';
 import { dividedSetsOverLinks } from '../../statefulset/controller/divided/over-links.ts';
 import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
 import { ordinalSetKind } from '../../statefulset/controller/set-kind.ts';
@@ -14,7 +15,6 @@ import {
 } from '../../statefulset/controller/statefulset-controller.ts';
 import { defineOperator, type OperatorDefinition } from '../framework/define-operator.ts';
 import type { OperatorContext } from '../framework/reconcile-context.ts';
-import { runInPodViaApi } from '../../core/workload/run-hook.ts';
 import { PERMISSIONS, type SetKindName } from './permissions.ts';
 
 export const CONTROLLER_NAME = 'ordinal-controller';

@@ -9,12 +9,12 @@ import { DATABASES_GROUP, OPERATOR_NAMES } from '../../core/api/ordinal/operator
 import { customResourceDefinitions } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources, clusterRoleBindings, leases } from '../../core/api/resources.ts';
-import { assertDefined } from '../../core/base/pure/assert.ts';
 import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import { poll } from '../../core/client/poll.ts';
-import { quotedCommand } from '../../core/base/pure/command.ts';
 import { deleteProtection, PROTECTION_FINALIZER, PROTECTION_NAME } from './delete-protection.ts';
 import { controllerObjects, databaseOperatorObjects, outlivesController } from './installation.ts';
 import { CONTROLLER_NAME } from './set-controller.ts';

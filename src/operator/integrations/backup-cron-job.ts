@@ -1,11 +1,11 @@
 // One CronJob of a backup schedule.
-import type { SchedulePlan } from './backup-schedule-plan.ts';
 import {
   AZURE_IDENTITY_LABELS,
   NO_MESH_ANNOTATIONS,
   NO_MESH_LABELS,
   SCHEDULE_LABELS,
 } from '../../core/api/ordinal/addon-marks.ts';
+import type { SchedulePlan } from './backup-schedule-plan.ts';
 
 /** The controller's image has no restic, so each pod copies it from restic's own image. */
 const COPY_RESTIC =

@@ -8,10 +8,11 @@ import {
   HOUR_SECONDS,
   planBackupSchedule,
   PRUNING,
-  VERIFYING,
   VERIFIED_CHECK_SUFFIX,
+  VERIFYING,
+  type BackupSchedule,
+  type SchedulePlan,
 } from './backup-schedule-plan.ts';
-import type { BackupSchedule, SchedulePlan } from './backup-schedule-plan.ts';
 
 /**
  * The cron schedules of the follow-up Jobs. They are hours away from the default backup time and

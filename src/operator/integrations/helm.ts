@@ -3,8 +3,8 @@
 import { isMap, isNode, isSeq, parseAllDocuments, type Node, type YAMLMap } from 'yaml';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
-import { assertDefined } from '../../core/base/pure/assert.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { VERSION } from '../../core/base/version.ts';
 import { manifestText } from '../framework/manifest-text.ts';
 

@@ -1,8 +1,8 @@
 // A kustomize component with which kustomize treats an OrdinalSet as it treats a StatefulSet.
-import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
-import { builtinResources } from '../../core/api/resources.ts';
 import { servedGroups } from '../../cluster/apiserver/discovery/group-versions.ts';
 import { openApiV2 } from '../../cluster/apiserver/openapi/v2-document.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { builtinResources } from '../../core/api/resources.ts';
 import { VERSION } from '../../core/base/version.ts';
 import { manifestText } from '../framework/manifest-text.ts';
 

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import manifest from '../../../package.json' with { type: 'json' };
-import { OrdinalError } from '../../core/base/errors.ts';
 import { archiveOf, filesOf } from '../../cluster/host/image/file-archive.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
 import { quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { writeNewFolder } from './new-folder.ts';
 

@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 import { keyOf, uidOf } from '../../core/api/meta/object.ts';
 import { isConflict } from '../../core/api/meta/status-error.ts';
 import { pods, statefulSets } from '../../core/api/resources.ts';
-import { applyPlan } from './apply-plan.ts';
-import { createSetEvents } from './status/set-events.ts';
 import { WriteLog } from '../../core/workload/write-log.ts';
-import type { TrackedCache } from './set-caches.ts';
-import { namespace, useController } from './testing/controller-test-kit.ts';
+import { applyPlan } from './apply-plan.ts';
 import type { Plan } from './plan/snapshot.ts';
+import type { TrackedCache } from './set-caches.ts';
+import { createSetEvents } from './status/set-events.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 
 const kit = useController();
 

@@ -1,6 +1,5 @@
 // Carries out a plan. Slow work, such as hooks and volume measurements, runs outside the sync.
 import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
-import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import {
   isAlreadyExists,
@@ -8,6 +7,7 @@ import {
   isNotFound,
   isTooManyRequests,
 } from '../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../core/api/resources.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../core/api/storage/lost-volume.ts';
 import { sleep, type Clock } from '../../core/base/clock.ts';
@@ -17,20 +17,20 @@ import { TransientError } from '../../core/client/controller-context.ts';
 import { deleteClaim } from '../../core/volume-guard/guard.ts';
 import { emptinessIfUnbound } from '../../core/volume-guard/plan/reason.ts';
 import type { RunInPod } from '../../core/workload/run-hook.ts';
+import { joinErrors, slowStart } from '../../core/workload/slow-start.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
-import { isToBeReplaced } from './plan/volumes/replacement.ts';
-import type { TrackedCache } from './set-caches.ts';
 import { withAdmissibleGuard } from './fencing/admit-guard.ts';
-import type { ClaimWrite } from './plan/volumes/claim-writes.ts';
-import { ClaimEditor } from './volumes/claim-editor.ts';
-import { migrateClaim } from './volumes/migrate-claim.ts';
-import { finishResize, resizePod } from './rollout/resize-pod.ts';
+import type { LostPods } from './fencing/lost-pods.ts';
+import type { HookRunner } from './membership/hook-runner.ts';
 import { repairPod } from './plan/repair-pod.ts';
 import type { Action, ClaimChanges, Plan, PlanStage, MemberTask } from './plan/snapshot.ts';
-import type { HookRunner } from './membership/hook-runner.ts';
-import type { LostPods } from './fencing/lost-pods.ts';
+import type { ClaimWrite } from './plan/volumes/claim-writes.ts';
+import { isToBeReplaced } from './plan/volumes/replacement.ts';
+import { finishResize, resizePod } from './rollout/resize-pod.ts';
+import type { TrackedCache } from './set-caches.ts';
 import type { SetEvents } from './status/set-events.ts';
-import { joinErrors, slowStart } from '../../core/workload/slow-start.ts';
+import { ClaimEditor } from './volumes/claim-editor.ts';
+import { migrateClaim } from './volumes/migrate-claim.ts';
 
 /**
  * SS-809: a write that conflicts is tried 4 times. The delay starts at 10 ms and grows by a factor

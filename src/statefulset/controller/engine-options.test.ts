@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { assertDefined } from '../../core/base/pure/assert.ts';
-import { controllerRevisions } from '../../core/api/resources.ts';
-import { statusError } from '../../core/api/meta/status-error.ts';
 import { templateDefaults } from '../../core/api/core/pod/pod-defaults.ts';
-import { namespace, useController } from './testing/controller-test-kit.ts';
-import { buildSet } from './plan/testing/set-builder.ts';
+import { statusError } from '../../core/api/meta/status-error.ts';
+import { controllerRevisions } from '../../core/api/resources.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { plannerOptions } from './engine-options.ts';
+import { buildSet } from './plan/testing/set-builder.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 
 const gates = (set: Record<string, boolean>) => new Map(Object.entries(set));
 

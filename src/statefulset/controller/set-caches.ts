@@ -17,11 +17,11 @@ import type { Informer, InformerFactory, Lister } from '../../core/client/inform
 import { findDependents } from '../../core/workload/dependents.ts';
 import { INFORMER_SELECTIONS_BY_SCOPE, type CacheScope } from './cache-scope.ts';
 import { originsOfClaim } from './plan/acceptance/existing-claims.ts';
+import { parsePodName } from './plan/identity.ts';
+import { groupKeyOf } from './plan/rollout/group.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
-import { parsePodName } from './plan/identity.ts';
 import { MIGRATION_SET_ANNOTATION } from './plan/volumes/migration.ts';
-import { groupKeyOf } from './plan/rollout/group.ts';
 import type { SetKind } from './set-kind.ts';
 
 /** The caches that show what a sync has written. */

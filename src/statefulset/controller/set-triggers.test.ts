@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { persistentVolumeClaims, pods } from '../../core/api/resources.ts';
 import { statusError } from '../../core/api/meta/status-error.ts';
-import { namespace, useController } from './testing/controller-test-kit.ts';
+import { persistentVolumeClaims, pods } from '../../core/api/resources.ts';
 import { CLAIM_WAKE_DELAY_MS, ORPHAN_DELAY_MS } from './set-triggers.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 
 const template = {
   apiVersion: 'v1',

@@ -5,10 +5,9 @@ import type {
   Pod,
   PodDisruptionBudget,
 } from '../../core/api/generated/types.ts';
-import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { findCondition } from '../../core/api/meta/conditions.ts';
-import { matches } from '../../core/api/meta/labels.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
+import { matches } from '../../core/api/meta/labels.ts';
 import {
   controllerOf,
   isTerminating,
@@ -18,20 +17,21 @@ import {
   namespaceOf,
   uidOf,
 } from '../../core/api/meta/object.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { noteNextVersion } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import type { Controller } from '../../core/client/controller-context.ts';
 import { budgetSelectsLabels } from '../../core/workload/plan/budgets.ts';
+import { isRunningReady, isTerminal } from '../../core/workload/plan/pod-state.ts';
+import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import { hasBudgets } from './membership/keep-budget.ts';
 import { originsOfClaim } from './plan/acceptance/existing-claims.ts';
+import { OTHER_BUDGET_CONDITION } from './plan/membership/other-budgets.ts';
+import { groupKeyOf } from './plan/rollout/group.ts';
+import { isRevisionChosenByStatusCounts, onlyCountsDiffer } from './plan/status.ts';
 import { ABANDONED_ANNOTATION } from './plan/volumes/abandoned-migration.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
-import { OTHER_BUDGET_CONDITION } from './plan/membership/other-budgets.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
-import { groupKeyOf } from './plan/rollout/group.ts';
-import { isRevisionChosenByStatusCounts, onlyCountsDiffer } from './plan/status.ts';
-import { isRunningReady, isTerminal } from '../../core/workload/plan/pod-state.ts';
-import { parsedSelector } from '../../core/workload/plan/selector.ts';
-import { noteNextVersion } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import type { SetCaches } from './set-caches.ts';
 import type { WaitIndex } from './wait-index.ts';
 

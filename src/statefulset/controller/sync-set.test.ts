@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { statusError } from '../../core/api/meta/status-error.ts';
 import { statefulSets } from '../../core/api/resources.ts';
-import { namespace, useController } from './testing/controller-test-kit.ts';
 import { buildSet, DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
+import { namespace, useController } from './testing/controller-test-kit.ts';
 
 describe('a set that was recreated while the cache has the old one', () => {
   const kit = useController(DEFAULT_OPTIONS);

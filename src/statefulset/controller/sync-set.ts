@@ -12,6 +12,7 @@ import {
 import { isNamespaceTerminating, isNotFound } from '../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../core/api/ordinal/accepted-spec.ts';
 import { isDividedSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { recordedRollout } from '../../core/api/ordinal/restored-revisions.ts';
 import { controllerRevisions, pods as podResource } from '../../core/api/resources.ts';
 import { monotonicMs } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
@@ -22,6 +23,7 @@ import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import { acceptSpec, type Members } from './acceptance/accept-spec.ts';
 import { retainClaims } from './acceptance/retain-claims.ts';
 import { ADOPTION_MS, awaitsAdoption } from './adopt/await-adoption.ts';
+import { carryOut } from './carry-out.ts';
 import { hasLeaderHandOver } from './leader/cordoned-nodes.ts';
 import { hasBudgets, keepBudgets, leaderBudgetName } from './membership/keep-budget.ts';
 import { withAcceptance } from './plan/acceptance/stalled-set.ts';
@@ -42,9 +44,7 @@ import { ensureUpdateRevision, recordFailure } from './rollout/update-revision.t
 import type { TrackedCache } from './set-caches.ts';
 import { refuseSet, reportFailedSync } from './status/refuse-set.ts';
 import { createSetEvents } from './status/set-events.ts';
-import { carryOut } from './carry-out.ts';
 import type { SyncContext } from './sync-context.ts';
-import { recordedRollout } from '../../core/api/ordinal/restored-revisions.ts';
 
 /** How soon a stalled set is judged again, because no event announces that its cause has passed. */
 const STALLED_MS = { InvalidSpec: 30_000, UpdateRefused: 10_000, UpdateDelayed: 2000 };

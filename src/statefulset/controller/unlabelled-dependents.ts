@@ -18,6 +18,7 @@ import {
   type StatusError,
 } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals, podNameOf } from '../../core/api/ordinal/members.ts';
 import { MEMBERS_MAX } from '../../core/api/ordinal/ordinal-ranges.ts';
 import type { Client } from '../../core/client/client.ts';
 import { TransientError } from '../../core/client/controller-context.ts';
@@ -27,7 +28,6 @@ import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import { REVISION_HASH_LABEL } from './cache-scope.ts';
 import { identityLabels, parsePodName, revisionOf } from './plan/identity.ts';
 import { listedOrdinals } from './plan/ordinals.ts';
-import { desiredOrdinals, podNameOf } from '../../core/api/ordinal/members.ts';
 import type { SetCaches } from './set-caches.ts';
 
 /** The names under which a set may have objects that its caches lack. */

@@ -1,10 +1,10 @@
 // Finds the line of a manifest that an error of the API server is about.
 import { isMap, isScalar, isSeq, LineCounter, parseAllDocuments, type Node } from 'yaml';
+import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import { DecodeError, type ValuePath } from '../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../core/api/meta/decode.ts';
 import { nameOf, type JsonObject, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { builtinTypes } from '../../core/api/meta/type-model.ts';
-import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 
 /**
  * The line of the field that `problem` names. If the manifest lacks that field, it is the line of

@@ -1,6 +1,6 @@
 // Reads the names by which the members of sets and their data are found.
-import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import { podDnsName } from '../../core/api/core/pod-dns-name.ts';
+import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import {
   controllerOf,
   nameOf,
@@ -14,9 +14,9 @@ import { pods, services } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { ordinalOf } from '../../statefulset/controller/plan/identity.ts';
+import { runsAsPlainProcesses } from '../explain/plan/pods/plain-processes.ts';
 import { readServerFacts } from '../explain/read-facts.ts';
 import { isDatabase, isSet } from './plan/workload-kinds.ts';
-import { runsAsPlainProcesses } from '../explain/plan/pods/plain-processes.ts';
 
 export interface AppliedMember {
   readonly name: string;

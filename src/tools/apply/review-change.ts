@@ -1,7 +1,9 @@
 // The review of `apply` for a change that comes without a manifest: that of `scale`, of `rollout`,
 // or of a button of the dashboard.
+import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { isForbidden } from '../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
 import { setKindOf } from '../explain/forecast-set-change.ts';
@@ -12,8 +14,6 @@ import { mayHoldData, reviewData, uncheckedText, type DataReview } from '../obje
 import { DATA_NOT_ON_PVC_TAG } from '../stops/plan/stop-losses.ts';
 import { examineChangedDatabases } from './examine-databases.ts';
 import { otherWarningsOf } from './review.ts';
-import { isBuiltIn } from '../../core/api/meta/built-in.ts';
-import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 
 export interface ChangeReview extends DataReview {
   readonly forecasts: readonly Forecast[];

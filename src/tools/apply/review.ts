@@ -7,11 +7,11 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../explain/forecast.ts';
 import { lintApply } from '../lint/render/lint-in-cluster.ts';
-import { examineChangedDatabases } from './examine-databases.ts';
-import { isDatabase, isWorkloadOrVolume } from './plan/workload-kinds.ts';
-import type { ObjectMessage } from './plan/lint-remarks.ts';
-import { findRefused, type ForecastManifest, type RefusedManifest } from './refused-manifests.ts';
 import { uncheckedText } from '../objects/review-data.ts';
+import { examineChangedDatabases } from './examine-databases.ts';
+import type { ObjectMessage } from './plan/lint-remarks.ts';
+import { isDatabase, isWorkloadOrVolume } from './plan/workload-kinds.ts';
+import { findRefused, type ForecastManifest, type RefusedManifest } from './refused-manifests.ts';
 
 export interface ApplyReview {
   readonly forecasts: readonly Forecast[];

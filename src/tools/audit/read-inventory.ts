@@ -4,6 +4,7 @@ import type { Pod, PersistentVolumeClaim } from '../../core/api/generated/types.
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden, qualifiedResource } from '../../core/api/meta/status-error.ts';
 import { SCRATCH_LABEL } from '../../core/api/ordinal/restore-marks.ts';
+import { cronJobs, daemonSets, ingresses, jobs } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   builtinResources,
@@ -11,7 +12,6 @@ import {
   persistentVolumeClaims,
   nodes,
 } from '../../core/api/resources.ts';
-import { cronJobs, daemonSets, ingresses, jobs } from '../../core/api/other-resources.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';

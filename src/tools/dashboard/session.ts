@@ -1,7 +1,7 @@
 // The dashboard's state for the cluster of one kubeconfig context, and the topics that are served
 // from that state.
-import { silentLogger } from '../../core/base/logger.ts';
 import type { Clock } from '../../core/base/clock.ts';
+import { silentLogger } from '../../core/base/logger.ts';
 import type { Random } from '../../core/base/random.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { WriteStep } from '../explain/written.ts';

@@ -13,13 +13,13 @@ import * as core from '../../core/api/resources.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Random } from '../../core/base/random.ts';
 import type { Client } from '../../core/client/client.ts';
+import { withSetDefaults } from '../../statefulset/controller/plan/observed-set.ts';
 import { FollowedObjects } from './followed-objects.ts';
-import { logKey, type ClusterFacts } from './plan/facts.ts';
 import type { ClusterEvent } from './plan/events/cluster-event.ts';
 import { newCrashes, describeChange } from './plan/events/describe-change.ts';
 import { describeNextMember, describeWaits } from './plan/events/describe-waits.ts';
+import { logKey, type ClusterFacts } from './plan/facts.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
-import { withSetDefaults } from '../../statefulset/controller/plan/observed-set.ts';
 import { readLog } from './read-logs.ts';
 import { explainAll } from './why.ts';
 

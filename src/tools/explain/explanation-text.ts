@@ -1,6 +1,6 @@
 // Formats explanations for a terminal: one line for a healthy member, and a few for a waiting one.
-import { terminalLine } from '../../core/base/terminal-text.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
+import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { Explanation, MemberReport, Reason, Step } from './written.ts';
 
 /** Unreadable resources are listed once for all explanations. */

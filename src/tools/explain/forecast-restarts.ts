@@ -1,7 +1,8 @@
 // Warns if a changed ConfigMap or Secret does not reach running pods, because they read it only
 // when they start and nothing restarts them.
-import type { ConfigMap, Pod, Secret } from '../../core/api/generated/types.ts';
 import { requiredObjects } from '../../core/api/core/pod/required-objects.ts';
+import type { ConfigMap, Pod, Secret } from '../../core/api/generated/types.ts';
+import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import {
   controllerOf,
   isTerminating,
@@ -15,7 +16,6 @@ import { errorMessage } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
-import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { objectArguments } from './plan/command.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
 import { readsOnlyAtStart, type ConfigKey } from './plan/forecast/start-time-config.ts';

@@ -11,10 +11,12 @@ import {
 } from '../../core/api/meta/object.ts';
 import { reportedStall, type Stall } from '../../core/api/ordinal/accepted-spec.ts';
 import { isDividedSet, isStoppedOrStarting, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { setWithRunningSpec } from '../../core/api/ordinal/running-spec.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
 import type { Client } from '../../core/client/client.ts';
 import { refusalOf } from '../../statefulset/controller/acceptance/accept-spec.ts';
 import { emptiedVolumeFault } from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
+import { memberPodsOf } from '../../statefulset/controller/plan/observed-set.ts';
 import {
   ordinalSetKind,
   STATEFUL_SETS,
@@ -24,11 +26,9 @@ import { objectArguments } from './plan/command.ts';
 import { findNamed, neededObjectKey, type ClusterFacts, type NeededObject } from './plan/facts.ts';
 import { possibleLosses } from './plan/forecast/claim-forecast.ts';
 import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
-import type { SetChange } from './plan/forecast/stored-change.ts';
 import { objectsNeededBy } from './plan/forecast/missing-config.ts';
+import type { SetChange } from './plan/forecast/stored-change.ts';
 import { notesOnDividedSet, notesOnElection } from './plan/kinds/divided-notes.ts';
-import { setWithRunningSpec } from '../../core/api/ordinal/running-spec.ts';
-import { memberPodsOf } from '../../statefulset/controller/plan/observed-set.ts';
 import { readRoles } from './read-facts.ts';
 import { readExistence } from './read-needed-objects.ts';
 import { writeForecast, type WriteStep } from './written.ts';

@@ -2,8 +2,8 @@
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { daemonSets } from '../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, replicaSets, statefulSets } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';

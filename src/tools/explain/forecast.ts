@@ -1,25 +1,26 @@
 // Forecasts the effect of applying manifests, without changing the cluster.
 import type { Deployment } from '../../core/api/generated/types.ts';
+import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { withoutNullFields } from '../../core/api/ordinal/null-fields.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
+import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import type { Clock } from '../../core/base/clock.ts';
-import { showsSecret } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../core/client/client.ts';
+import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
-import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
+import { showsSecret } from '../catalog/plan/hide-secrets.ts';
 import { notesOnNewBudget } from './forecast-budget.ts';
 import { changedConfigKeys, withRestartWarnings } from './forecast-restarts.ts';
-import type { ConfigKey } from './plan/forecast/start-time-config.ts';
+import { forecastSetChange, setKindOf, type SetChangeForecast } from './forecast-set-change.ts';
 import { withLostDatabases } from './forecast-stops.ts';
-import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
-import type { SetForecast } from './plan/forecast/forecast-set.ts';
-import type { Step } from './plan/reason.ts';
-import { immutableChanges } from './plan/forecast/workarounds.ts';
 import type { ClusterFacts } from './plan/facts.ts';
-import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
-import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
+import type { SetForecast } from './plan/forecast/forecast-set.ts';
+import type { ConfigKey } from './plan/forecast/start-time-config.ts';
+import { immutableChanges } from './plan/forecast/workarounds.ts';
+import type { Step } from './plan/reason.ts';
+import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
 import { readClusterFacts, readMemberFacts } from './read-facts.ts';
 import {
   asRecreated,
@@ -30,7 +31,6 @@ import {
 } from './try-apply.ts';
 import { notesOnUnchangedSet } from './unfinished-rollout.ts';
 import { writeStep, type WriteStep, writeNotes } from './written.ts';
-import { forecastSetChange, setKindOf, type SetChangeForecast } from './forecast-set-change.ts';
 
 export interface Forecast extends Partial<SetForecast<string>> {
   /** `StatefulSet/web`. */

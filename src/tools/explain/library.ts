@@ -1,7 +1,7 @@
 // `why` and `forecast` as the library exports them. A user's `writeStep` is promised only steps,
 // and only the commands of kubectl and Ordinal, whereas our own writers get every text.
-import type { Command } from '../../core/base/pure/command.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import type { Command } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import * as forecasts from './forecast.ts';
 import type * as planned from './plan/reason.ts';

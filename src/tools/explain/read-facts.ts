@@ -7,6 +7,7 @@ import {
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { resourceQuotas } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
@@ -23,14 +24,13 @@ import {
   storageClasses,
 } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
-import { listAll } from '../../core/client/list-all.ts';
 import { readDriverNames } from '../../core/client/csi-drivers.ts';
+import { listAll } from '../../core/client/list-all.ts';
 import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
+import { retentionPolicy } from '../../statefulset/controller/plan/retention.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { reportsNoSpace } from './plan/volumes/explain-full-volume.ts';
 import { readCrashLogs } from './read-logs.ts';
-import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { retentionPolicy } from '../../statefulset/controller/plan/retention.ts';
 
 export interface ReadContext {
   readonly client: Client;

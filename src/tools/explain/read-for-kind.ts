@@ -10,7 +10,6 @@ import {
 import { ignoring, isNotFoundOrForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { readKeyPair, type UnusableSecret } from '../../core/api/networking/tls-secret.ts';
 import { isDividedSet, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
-import { withSetDefaults } from '../../statefulset/controller/plan/observed-set.ts';
 import * as others from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
@@ -25,15 +24,16 @@ import {
 } from '../../core/api/resources.ts';
 import type { Client, ListSelection } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
+import { withoutLostVolumes } from '../../core/client/lost-volumes.ts';
+import { withSetDefaults } from '../../statefulset/controller/plan/observed-set.ts';
+import { readDataOutside } from '../stops/read-databases.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
+import type { ClusterFacts } from './plan/facts.ts';
 import { objectsNeededForUndo } from './plan/sets/undo-step.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
-import type { ClusterFacts } from './plan/facts.ts';
-import { readClusterFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
-import { readDataOutside } from '../stops/read-databases.ts';
+import { readClusterFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
 import { readExistence } from './read-needed-objects.ts';
-import { withoutLostVolumes } from '../../core/client/lost-volumes.ts';
 
 export interface FactsRequest {
   readonly client: Client;

@@ -2,11 +2,11 @@
 // that do not become ready.
 import type { ContainerStatus, Pod } from '../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { redact, redactLabelledSecrets, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
-import { CRASH_LOOP_THRESHOLDS } from './plan/pods/explain-crash.ts';
+import { redact, redactLabelledSecrets, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
 import { logKey } from './plan/facts.ts';
+import { CRASH_LOOP_THRESHOLDS } from './plan/pods/explain-crash.ts';
 import { withoutGoStackTraces } from './plan/pods/go-stack-trace.ts';
 
 /** The maximum number of logs to read. When many containers crash, most of their logs are alike. */

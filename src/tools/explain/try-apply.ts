@@ -1,11 +1,20 @@
 // The request of `kubectl apply`. `plan` sends it as a dry run, and `apply` for real.
+import { statefulSetDefaults } from '../../core/api/apps/statefulset-defaults.ts';
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
+import type { StatefulSet } from '../../core/api/generated/types.ts';
+import { DecodeError, plainMessage } from '../../core/api/meta/decode-context.ts';
+import { decodeObject } from '../../core/api/meta/decode.ts';
 import {
   isJsonObject,
   nameOf,
   type JsonObject,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
+import {
+  lastApplied,
+  withAnnotations,
+  withLastApplied,
+} from '../../core/api/meta/patch/last-applied.ts';
 import { mergeManifest } from '../../core/api/meta/patch/merge-manifest.ts';
 import { createMergePatch } from '../../core/api/meta/patch/merge-patch.ts';
 import {
@@ -16,19 +25,10 @@ import {
   isAlreadyExists,
 } from '../../core/api/meta/status-error.ts';
 import { builtinTypes } from '../../core/api/meta/type-model.ts';
-import { statefulSetDefaults } from '../../core/api/apps/statefulset-defaults.ts';
-import type { StatefulSet } from '../../core/api/generated/types.ts';
-import { formatTime } from '../../core/base/pure/time.ts';
 import { errorMessage } from '../../core/base/errors.ts';
+import { formatTime } from '../../core/base/pure/time.ts';
 import type { Client } from '../../core/client/client.ts';
-import {
-  lastApplied,
-  withAnnotations,
-  withLastApplied,
-} from '../../core/api/meta/patch/last-applied.ts';
 import type { ServedKind } from '../../core/client/kind-finder.ts';
-import { DecodeError, plainMessage } from '../../core/api/meta/decode-context.ts';
-import { decodeObject } from '../../core/api/meta/decode.ts';
 import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import type { TransportRequest } from '../../core/client/transport.ts';
 

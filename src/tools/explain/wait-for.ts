@@ -1,16 +1,16 @@
 // Waits in a test until an object meets a condition, and explains a timeout.
-import { isControlledBy, keyOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import type { Condition } from '../../core/api/generated/types.ts';
+import { isControlledBy, keyOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { events, statefulSets } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { poll } from '../../core/client/poll.ts';
-import { why, type WhyOptions } from './why.ts';
 import { explanationText } from './explanation-text.ts';
+import { why, type WhyOptions } from './why.ts';
 
 export interface AwaitedObject<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;

@@ -1,5 +1,10 @@
 // Reads the objects needed to decide whether one pod may connect to a Service, a pod or an address.
 import {
+  DNS_NAMESPACE,
+  dnsConnectionEnd,
+  type ConnectionEnd,
+} from '../../cluster/net/policy/plan/policy-meaning.ts';
+import {
   servingBackends,
   backendsOf,
   SERVICE_NAME_LABEL,
@@ -11,14 +16,9 @@ import { breakagesOf } from '../../core/api/ordinal/breakage.ts';
 import { networkPolicies } from '../../core/api/other-resources.ts';
 import { endpointSlices, namespaces, nodes, pods, services } from '../../core/api/resources.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
-import {
-  DNS_NAMESPACE,
-  dnsConnectionEnd,
-  type ConnectionEnd,
-} from '../../cluster/net/policy/plan/policy-meaning.ts';
-import { quotedCommand } from '../../core/base/pure/command.ts';
 import {
   explainConnection,
   type ConnectionFacts,

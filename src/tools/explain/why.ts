@@ -27,15 +27,14 @@ import {
   type ExplainedKind,
 } from './plan/explain-any.ts';
 import { explainMemberOf, setOfPod } from './plan/explain-object.ts';
-import { explainRestore } from './plan/sets/explain-restore.ts';
-import type { ClusterFacts } from './plan/facts.ts';
+import { findNamed, type ClusterFacts } from './plan/facts.ts';
 import { explainCustom } from './plan/kinds/explain-custom.ts';
+import { explainTerminatingNamespace } from './plan/kinds/explain-terminating-namespace.ts';
 import type { DerivedExplanation } from './plan/reason.ts';
+import { explainRestore } from './plan/sets/explain-restore.ts';
 import { factsInNamespace } from './read-facts.ts';
-import { findNamed } from './plan/facts.ts';
 import { readFactsForKind } from './read-for-kind.ts';
 import { writeExplanation, writeStep, type Explanation, type WriteStep } from './written.ts';
-import { explainTerminatingNamespace } from './plan/kinds/explain-terminating-namespace.ts';
 
 export interface WhyOptions {
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 // The public form of explanations, in which commands are shell text.
-import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { commandLine } from '../../core/base/pure/command.ts';
+import { shellWord } from '../../core/base/pure/shell-words.ts';
 import type { Command } from './plan/command.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
 import type * as planned from './plan/reason.ts';

@@ -5,15 +5,15 @@ import { isInvalid } from '../../core/api/meta/status-error.ts';
 import { events, pods } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
+import { scaleObject } from '../../core/client/scale-object.ts';
+import { isReady } from '../../core/workload/plan/pod-state.ts';
 import { explanationText } from '../explain/explanation-text.ts';
 import { plainKubectl, type Command } from '../explain/plan/command.ts';
 import type { ClusterEvent } from '../explain/plan/events/cluster-event.ts';
 import { why } from '../explain/why.ts';
-import { isReady } from '../../core/workload/plan/pod-state.ts';
 import type { LessonJournal } from './journal.ts';
-import type { ManifestName } from './manifests.ts';
 import { NAMESPACE as namespace, NOTE_FILE, type LessonObjects } from './lesson-objects.ts';
-import { scaleObject } from '../../core/client/scale-object.ts';
+import type { ManifestName } from './manifests.ts';
 
 export interface LessonCommand extends Command {
   /** For a reader without kubectl, where `ordinal` does not take the same arguments. */

@@ -1,8 +1,8 @@
 // What has happened in the lesson's cluster, as `ordinal watch` tells it.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { isTerminating, uidOf } from '../../core/api/meta/object.ts';
-import type { ClusterEvent } from '../explain/plan/events/cluster-event.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
+import type { ClusterEvent } from '../explain/plan/events/cluster-event.ts';
 
 /** Event reasons that are irrelevant to the lesson. */
 const UNTOLD = ['Placed', 'Settled', 'Bound'];

@@ -2,15 +2,15 @@
 // is killed.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { injectFaults, healTarget, parseFaultTargets } from '../../cluster/faults/inject-faults.ts';
+import { startTemporaryCluster } from '../../cluster/host/lifecycle/temporary-cluster.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
-import { injectFaults, healTarget, parseFaultTargets } from '../../cluster/faults/inject-faults.ts';
-import { startTemporaryCluster } from '../../cluster/host/lifecycle/temporary-cluster.ts';
+import type { LessonCluster } from './lesson-objects.ts';
 import { startLesson, type Lesson } from './lesson.ts';
 import { MANIFESTS } from './manifests.ts';
-import type { LessonCluster } from './lesson-objects.ts';
 
 interface RunningLesson {
   readonly lesson: Lesson;

@@ -17,9 +17,9 @@ import {
   services,
   statefulSets,
 } from '../../core/api/resources.ts';
-import { assert } from '../../core/base/pure/assert.ts';
 import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { assert } from '../../core/base/pure/assert.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import { execInPod } from '../../core/client/exec.ts';

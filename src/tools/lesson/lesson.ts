@@ -4,8 +4,8 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
 import { watch } from '../explain/watch.ts';
 import { ExperimentOperations, type LessonEvent } from './experiment-operations.ts';
-import { LessonJournal } from './journal.ts';
 import { EXPERIMENT_SCRIPTS, type ExperimentScript } from './experiment-scripts.ts';
+import { LessonJournal } from './journal.ts';
 import { NAMESPACE, LessonObjects, type LessonCluster } from './lesson-objects.ts';
 import { STEPS } from './steps.ts';
 

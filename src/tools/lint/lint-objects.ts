@@ -1,7 +1,7 @@
 // Judges rendered objects, with the validation of the embedded API server.
+import { servedKinds } from '../../cluster/apiserver/served-kinds.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
-import { servedKinds } from '../../cluster/apiserver/served-kinds.ts';
 import { InvalidManifestError } from './invalid-manifest-error.ts';
 import { applicationOf } from './plan/application.ts';
 import { changeOf, type Change } from './plan/change.ts';

@@ -4,33 +4,31 @@ import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { runningOrdinalsOf } from '../../core/api/ordinal/members.ts';
+import {
+  annotationOf,
+  isOutdatedPlaceholder,
+  isPlaceholderFor,
+  membersOf,
+  MOVE_ANNOTATION,
+  MOVE_OWNER_ANNOTATION,
+  overriddenFieldsOf,
+  PLACEHOLDER_FOR_ANNOTATION,
+  type MoveRecord,
+} from '../../core/api/ordinal/move-record.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
-import type { PodOperations } from './pod-operations.ts';
 import { concernsOf, type MoveConcern } from './plan/concerns.ts';
 import { overriddenFieldManagersOf } from './plan/held-owners.ts';
 import { emptyTargetSet } from './plan/new-objects.ts';
 import { obstaclesOf, moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
-import type { PreMoveState, MoveSettings } from './plan/pre-move-state.ts';
-import {
-  annotationOf,
-  overriddenFieldsOf,
-  isOutdatedPlaceholder,
-  isPlaceholderFor,
-  membersOf,
-} from '../../core/api/ordinal/move-record.ts';
-import { runningOrdinalsOf } from '../../core/api/ordinal/members.ts';
-import {
-  MOVE_ANNOTATION,
-  MOVE_OWNER_ANNOTATION,
-  PLACEHOLDER_FOR_ANNOTATION,
-  type MoveRecord,
-} from '../../core/api/ordinal/move-record.ts';
-import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
 import { schedulingGatePatch } from './plan/placeholders.ts';
+import type { PreMoveState, MoveSettings } from './plan/pre-move-state.ts';
+import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
 import { specHashesOf } from './plan/updates.ts';
+import type { PodOperations } from './pod-operations.ts';
 import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
 import { surveyClusters, type MoveEndpoints } from './survey.ts';
 import { tryTargetClaims } from './target-claims.ts';

@@ -13,10 +13,10 @@ import { serviceExports } from '../../core/api/multicluster/service-resources.ts
 import { annotationOf, PLACEHOLDER_FOR_ANNOTATION } from '../../core/api/ordinal/move-record.ts';
 import { namespaces } from '../../core/api/resources.ts';
 import { fieldOwners, withFieldOwners } from '../backup/format/field-owners.ts';
-import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
-import { objectCreator } from '../backup/restore/objects/create-objects.ts';
 import { readSetObjects } from '../backup/objects/read-objects.ts';
 import { withoutNodePorts } from '../backup/objects/renamed-objects.ts';
+import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
+import { objectCreator } from '../backup/restore/objects/create-objects.ts';
 import { restoreSteps } from '../backup/restore/objects/restore-order.ts';
 import { lastHelmRevisionOf, updateHelmHistory } from './helm-history.ts';
 import type { PreMoveState } from './plan/pre-move-state.ts';

@@ -1,15 +1,15 @@
 // The two ends between which the volumes of a member are copied.
 import { nameOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { memberOf } from '../../core/volume-copy/plan/member.ts';
-import type { CopyRequest } from './pod-operations.ts';
-import type { SideView } from './plan/view.ts';
+import { podNameOf } from '../../core/api/ordinal/members.ts';
 import {
   claimNamesOf,
   isOfflineMember,
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
-import { podNameOf } from '../../core/api/ordinal/members.ts';
+import { memberOf } from '../../core/volume-copy/plan/member.ts';
+import type { SideView } from './plan/view.ts';
+import type { CopyRequest } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
 
 export interface CopyRoute {

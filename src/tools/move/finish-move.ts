@@ -3,30 +3,29 @@
 // record is removed last.
 import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import { originMark } from '../../core/api/ordinal/data-origin.ts';
 import {
   annotationOf,
   claimNamesOf,
   COPY_OF_ANNOTATION,
-  membersOf,
   hasMovedGate,
-} from '../../core/api/ordinal/move-record.ts';
-import { originMark } from '../../core/api/ordinal/data-origin.ts';
-import {
+  membersOf,
   MOVE_ANNOTATION,
-  MOVED_FROM,
   MOVE_OWNER_ANNOTATION,
+  MOVED_FROM,
   PLACEHOLDER_FOR_ANNOTATION,
   placeholderReferenceTo,
+  type MoveRecord,
+  type MoveSide,
 } from '../../core/api/ordinal/move-record.ts';
-import type { MoveRecord, MoveSide } from '../../core/api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
 import { releaseClaims } from './keep-claims.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
 import { COPIED_FROM_ANNOTATION } from './plan/new-objects.ts';
-import type { SideView, MoveView } from './plan/view.ts';
 import { schedulingGatePatch } from './plan/placeholders.ts';
 import { overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
+import type { SideView, MoveView } from './plan/view.ts';
 import { changeSet, deletePod, type MoveCluster } from './site.ts';
 
 /**

@@ -1,42 +1,43 @@
 // Copies through the APIs of both clusters: a helper pod at each end has the volumes mounted and
 // runs our agent, and this process carries the messages between the two.
 import { PassThrough } from 'node:stream';
+import { humanDuration } from '../../core/api/meta/duration.ts';
 import { fnv32 } from '../../core/api/meta/fnv.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import { jobs } from '../../core/api/other-resources.ts';
 import { pods } from '../../core/api/resources.ts';
-import { assert } from '../../core/base/pure/assert.ts';
-import { examineVolumeAt } from '../../core/volume-copy/examine-volume.ts';
-import { type WritablePath, writable } from '../../core/volume-guard/plan/reason.ts';
-import { mountRequestsOf } from '../backup/objects/claim-users.ts';
-import type { SetName } from '../backup/objects/set-name.ts';
+import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { assert } from '../../core/base/pure/assert.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { encodeFrame, readFrames, type PassResult } from '../../core/volume-copy/agent/frames.ts';
+import { examineVolumeAt } from '../../core/volume-copy/examine-volume.ts';
 import {
   createHelper,
   mountAll,
+  mountPathOf,
   outputOrThrow,
   planHelper,
   withHelper,
-  mountPathOf,
+  type Helper,
+  type HelperRequest,
 } from '../../core/volume-copy/helper-job.ts';
-import type { Helper, HelperRequest } from '../../core/volume-copy/helper-job.ts';
+import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { userOf } from '../../core/volume-copy/plan/member.ts';
 import { abbreviatedList, ownersWarning } from '../../core/volume-copy/plan/tar-messages.ts';
 import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { checkTools } from '../../core/volume-copy/volume-archive.ts';
-import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
+import { type WritablePath, writable } from '../../core/volume-guard/plan/reason.ts';
 import { runHook } from '../../core/workload/run-hook.ts';
+import { mountRequestsOf } from '../backup/objects/claim-users.ts';
+import type { SetName } from '../backup/objects/set-name.ts';
 import { warnOfEmptyVolumes } from '../stops/find-any-file.ts';
 import { hasOwnFilesOnPvc } from '../stops/find-own-files.ts';
-import type { VolumeCopySession, CopyRequest, PodOperations } from './pod-operations.ts';
 import { COPIES_FOR_LABEL } from './plan/claim-users.ts';
+import type { VolumeCopySession, CopyRequest, PodOperations } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
 import { checkTarget } from './target-admission.ts';
-import { humanDuration } from '../../core/api/meta/duration.ts';
-import { systemClock } from '../../core/base/clock.ts';
 
 export interface HelperPodOptions extends OperationContext {
   readonly clusterOf: (site: MoveCluster) => OpenCluster;

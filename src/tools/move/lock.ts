@@ -8,10 +8,10 @@ import {
   isNotFound,
 } from '../../core/api/meta/status-error.ts';
 import { leases } from '../../core/api/resources.ts';
-import type { SetName } from '../backup/objects/set-name.ts';
 import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { formatMicroTime } from '../../core/base/pure/time.ts';
+import type { SetName } from '../backup/objects/set-name.ts';
 import type { MoveCluster } from './site.ts';
 
 const RENEWAL_MS = 500;

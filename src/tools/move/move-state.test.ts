@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
+import { notFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { MOVE_ANNOTATION } from '../../core/api/ordinal/move-record.ts';
-import { notFound } from '../../core/api/meta/status-error.ts';
 import { statefulSets } from '../../core/api/resources.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import type { Transport } from '../../core/client/transport.ts';
-import { setWith } from './plan/views.fixture.ts';
 import { readMoveState } from './move-state.ts';
+import { setWith } from './plan/views.fixture.ts';
 
 function siteWith(name: string, set: AnySet | undefined) {
   const request = async () => set ?? Promise.reject(notFound(statefulSets, 'web'));

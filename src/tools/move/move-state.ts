@@ -1,8 +1,6 @@
 // Determines the state of a move from its two sets.
-import { otherKindHint } from '../backup/objects/set-name.ts';
 import { uidOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { OrdinalError } from '../../core/base/errors.ts';
 import {
   annotationOf,
   isPlaceholderFor,
@@ -10,8 +8,11 @@ import {
   MOVE_ANNOTATION,
   MOVED_FROM,
   moveRecordOf,
+  type MoveRecord,
+  type MoveSide,
 } from '../../core/api/ordinal/move-record.ts';
-import type { MoveRecord, MoveSide } from '../../core/api/ordinal/move-record.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
+import { otherKindHint } from '../backup/objects/set-name.ts';
 import { readSet, type MoveCluster } from './site.ts';
 import type { MoveEndpoints } from './survey.ts';
 

@@ -7,23 +7,10 @@ import {
   isConflict,
   isForbidden,
   isInvalid,
+  StatusError,
 } from '../../core/api/meta/status-error.ts';
-import { StatusError } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
-import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
-import { overrideVariantsOf } from '../backup/objects/set-objects.ts';
-import { monotonicMs, type Clock } from '../../core/base/clock.ts';
-import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { beginMove, reversing, type BeginMoveOptions } from './begin.ts';
-import { createTargetObjects } from './bring-objects.ts';
-import { VolumeTransfer, type CopyPassProgress } from './volume-transfer.ts';
-import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './finish-move.ts';
-import { protectClaims } from './keep-claims.ts';
-import { moveBusyError, lock } from './lock.ts';
-import { drainBlockingBudget } from './plan/new-objects.ts';
-import { nextMoveStep } from './plan/next-step.ts';
-import type { Transfer, MoveStep, MoveView } from './plan/view.ts';
+import { runningOrdinalsOf, podNameOf } from '../../core/api/ordinal/members.ts';
 import {
   annotationOf,
   isOfflineMember,
@@ -33,9 +20,28 @@ import {
   type MoveSide,
   membersOnSide,
 } from '../../core/api/ordinal/move-record.ts';
-import { runningOrdinalsOf, podNameOf } from '../../core/api/ordinal/members.ts';
+import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
+import { overrideVariantsOf } from '../backup/objects/set-objects.ts';
+import { beginMove, reversing, type BeginMoveOptions } from './begin.ts';
+import { createTargetObjects } from './bring-objects.ts';
+import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './finish-move.ts';
+import { protectClaims } from './keep-claims.ts';
+import { moveBusyError, lock } from './lock.ts';
+import { moveRefusalError, reversedMove, warnOfConfigs } from './move-messages.ts';
+import {
+  readMoveState,
+  type MoveRequest,
+  type MoveState,
+  type MoveInProgress,
+} from './move-state.ts';
+import { drainBlockingBudget } from './plan/new-objects.ts';
+import { nextMoveStep } from './plan/next-step.ts';
 import { placeholderPodFor } from './plan/placeholders.ts';
 import { patchOfFields, overriddenFieldsPatch } from './plan/shape.ts';
+import type { Transfer, MoveStep, MoveView } from './plan/view.ts';
 import {
   changeSet,
   deletePod,
@@ -44,14 +50,8 @@ import {
   assertSetUnchanged,
   type MoveCluster,
 } from './site.ts';
-import {
-  readMoveState,
-  type MoveRequest,
-  type MoveState,
-  type MoveInProgress,
-} from './move-state.ts';
-import { moveRefusalError, reversedMove, warnOfConfigs } from './move-messages.ts';
 import { surveyClusters } from './survey.ts';
+import { VolumeTransfer, type CopyPassProgress } from './volume-transfer.ts';
 import { MovePoller } from './waiter.ts';
 
 export type MoveEvent =

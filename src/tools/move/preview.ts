@@ -1,21 +1,21 @@
 // Computes the remaining work of a move without changing anything.
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
-import { checkAdmission, refuseObstacles, refuseUnconfirmable } from './begin.ts';
-import { copyRequestOf } from './copy-order.ts';
-import { refuseLostDatabases } from './lost-databases.ts';
-import type { PodOperations } from './pod-operations.ts';
-import { concernsOf, configWarning } from './plan/concerns.ts';
-import type { ForecastFacts } from './plan/forecast.ts';
-import { moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
-import type { MoveSettings } from './plan/pre-move-state.ts';
 import {
   overriddenFieldsOf,
   membersOnSide,
   membersOf,
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
+import { checkAdmission, refuseObstacles, refuseUnconfirmable } from './begin.ts';
+import { copyRequestOf } from './copy-order.ts';
+import { refuseLostDatabases } from './lost-databases.ts';
 import { readMoveState, type MoveRequest } from './move-state.ts';
+import { concernsOf, configWarning } from './plan/concerns.ts';
+import type { ForecastFacts } from './plan/forecast.ts';
+import { moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
+import type { MoveSettings } from './plan/pre-move-state.ts';
+import type { PodOperations } from './pod-operations.ts';
 import { surveyClusters } from './survey.ts';
 import { tryTargetClaims } from './target-claims.ts';
 

@@ -9,16 +9,21 @@ import {
   isNotFound,
 } from '../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { podNameOf } from '../../core/api/ordinal/members.ts';
+import { type MoveRecord } from '../../core/api/ordinal/move-record.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { nodes, persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
-import { pods, statefulSets } from '../../core/api/resources.ts';
-import type { SetName } from '../backup/objects/set-name.ts';
+import {
+  nodes,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  statefulSets,
+} from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
+import type { SetName } from '../backup/objects/set-name.ts';
 import { isPlaceholder } from './plan/placeholders.ts';
 import type { SideView } from './plan/view.ts';
-import { type MoveRecord } from '../../core/api/ordinal/move-record.ts';
-import { podNameOf } from '../../core/api/ordinal/members.ts';
 
 export interface MoveCluster {
   /** The cluster's kubeconfig context, for messages. */

@@ -3,30 +3,30 @@ import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespacedName, uidOf } from '../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { persistentVolumeClaims } from '../../core/api/resources.ts';
-import { finishVolumeReturns, returnVolume } from '../../core/volume-guard/return-volume.ts';
-import { notEmptyText, reserveCommand } from '../../core/volume-guard/plan/judge-emptiness.ts';
-import { UNEXAMINED, isUnexamined, type LossReason } from '../../core/volume-guard/plan/reason.ts';
-import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
-import { monotonicMs, type Clock } from '../../core/base/clock.ts';
-import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { copyRequestOf, type CopyRoute } from './copy-order.ts';
-import type { VolumeCopySession, PodOperations } from './pod-operations.ts';
-import {
-  claimFor,
-  effectiveSizeOf,
-  COPIED_FROM_ANNOTATION,
-  reasonToOverwrite,
-} from './plan/new-objects.ts';
-import type { Transfer, CopyProgress, MoveView } from './plan/view.ts';
-import { isCopyOf } from './plan/obstacles.ts';
 import {
   otherSide,
   type MoveSide,
   COPY_OF_ANNOTATION,
   annotationOf,
 } from '../../core/api/ordinal/move-record.ts';
+import { persistentVolumeClaims } from '../../core/api/resources.ts';
+import { monotonicMs, type Clock } from '../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { commandOf, quotedCommand, type Command } from '../../core/base/pure/command.ts';
+import { notEmptyText, reserveCommand } from '../../core/volume-guard/plan/judge-emptiness.ts';
+import { UNEXAMINED, isUnexamined, type LossReason } from '../../core/volume-guard/plan/reason.ts';
+import { finishVolumeReturns, returnVolume } from '../../core/volume-guard/return-volume.ts';
+import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
+import { copyRequestOf, type CopyRoute } from './copy-order.ts';
+import {
+  claimFor,
+  effectiveSizeOf,
+  COPIED_FROM_ANNOTATION,
+  reasonToOverwrite,
+} from './plan/new-objects.ts';
+import { isCopyOf } from './plan/obstacles.ts';
+import type { Transfer, CopyProgress, MoveView } from './plan/view.ts';
+import type { VolumeCopySession, PodOperations } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
 import { readStorageClassNames } from './survey.ts';
 

@@ -3,9 +3,9 @@ import type { Deployment, Pod } from '../../core/api/generated/types.ts';
 import { formatSelector, selectorFromObject } from '../../core/api/meta/labels.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { pods } from '../../core/api/resources.ts';
+import { listAll } from '../../core/client/list-all.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { ContainerName } from '../../core/client/pod-streams.ts';
-import { listAll } from '../../core/client/list-all.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
 import { argumentError, readObjects, selectByArguments } from './select-objects.ts';
 

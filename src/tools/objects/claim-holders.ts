@@ -1,8 +1,13 @@
 // Finds the workloads whose pods keep a deleted PVC from going away.
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
-import { controllerOf, isTerminating, nameOf, namespaceOf } from '../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
 import { pods } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';

@@ -1,6 +1,7 @@
 // Reads the PVCs that a change of some objects can affect, with their sets, pods and owners.
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
+import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import {
   isTerminating,
   keyOf,
@@ -15,6 +16,7 @@ import {
   isNotFoundOrForbidden,
 } from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../core/api/resources.ts';
 import { append } from '../../core/base/pure/lists.ts';
@@ -22,9 +24,7 @@ import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { isDetached, operatorLinksOf } from '../catalog/plan/operated-volumes.ts';
-import { isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import { definedKindOf, groupKindOf } from '../lint/plan/object-names.ts';
-import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import type { FindObject, Reference } from '../owners/plan/deleters.ts';
 import type { KnownClaims } from './plan/claim-fates.ts';
 import { resourceOf } from './select-objects.ts';

@@ -1,11 +1,11 @@
 // Reads objects in the form of the tables that the API server prints.
-import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { age } from '../../core/api/meta/duration.ts';
+import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { resourcePath } from '../../core/api/resource-definition.ts';
+import { systemClock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { Table } from './plan/table-rows.ts';
 import type { Selection } from './select-objects.ts';
-import { systemClock } from '../../core/base/clock.ts';
 
 export const AS_TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 /** That of kubectl. */

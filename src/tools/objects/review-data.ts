@@ -1,12 +1,12 @@
 // Says what a deletion or a scale-down would do to the data in volumes.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import { jsonText } from '../../core/api/meta/exact-json.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { persistentVolumes } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import { fateOfData, isRetained } from '../owners/plan/storage.ts';
 import type { ClaimFate, KnownClaims } from './plan/claim-fates.ts';
 import { readClaims } from './read-claims.ts';

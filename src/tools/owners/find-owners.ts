@@ -6,8 +6,8 @@ import {
   nameOf,
   namespacedName,
   namespaceOf,
+  type KubernetesObject,
 } from '../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import {
   ignoring,
   isForbidden,

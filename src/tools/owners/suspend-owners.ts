@@ -1,18 +1,23 @@
 // Suspends and resumes owners. What was suspended is recorded on the owners, not in this process.
-import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import { apiOf } from './find-owners.ts';
-import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './plan/suspension.ts';
 import {
+  FIELD_MANAGER,
+  isSuspended,
+  isSuspendedFor,
+  otherPurposesOf,
+  resumeCommands,
+  resumePatch,
+  scaleDownHarm,
   suspendCommands,
   suspendPatch,
   type Owner,
   type SuspensionPurpose,
 } from './plan/suspension.ts';
-import { isSuspended, otherPurposesOf, scaleDownHarm } from './plan/suspension.ts';
 
 /**
  * How often a conflicting patch is retried. An owner's controller writes its status often, but not

@@ -6,16 +6,21 @@ import type { PersistentVolumeClaim, StatefulSet } from '../../core/api/generate
 import { type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, statefulSets } from '../../core/api/resources.ts';
-import { isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { findOwners } from '../owners/find-owners.ts';
 import { fluxParentWarnings } from '../owners/plan/flux-parents.ts';
-import { canSuspend, isSuspended, resumeCommands } from '../owners/plan/suspension.ts';
-import { isSuspendedByOrdinal, suspendCommands } from '../owners/plan/suspension.ts';
+import {
+  canSuspend,
+  isSuspended,
+  isSuspendedByOrdinal,
+  resumeCommands,
+  suspendCommands,
+} from '../owners/plan/suspension.ts';
 import { suspendOwners } from '../owners/suspend-owners.ts';
 import type { ReassignRequest } from './plan/next-step.ts';
 

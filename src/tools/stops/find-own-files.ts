@@ -6,8 +6,13 @@ import { errorMessage } from '../../core/base/errors.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import { mountAll, outputOf, withHelper } from '../../core/volume-copy/helper-job.ts';
-import type { HelperPodRequirements, Shell } from '../../core/volume-copy/helper-job.ts';
+import {
+  mountAll,
+  outputOf,
+  withHelper,
+  type HelperPodRequirements,
+  type Shell,
+} from '../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
 import { runningUserOf } from '../../core/volume-copy/running-user.ts';

@@ -1,16 +1,16 @@
 // Tells a command that is about to stop pods which of them would lose their database.
 import type { Pod } from '../../core/api/generated/types.ts';
-import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { formatSelector } from '../../core/api/meta/labels.ts';
+import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
 import { pods } from '../../core/api/resources.ts';
+import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import { serversOfPod } from '../catalog/plan/data/servers.ts';
 import { workloadOf } from '../catalog/plan/data/workload.ts';
-import type { Client } from '../../core/client/client.ts';
-import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { confirmFindings } from './confirm-findings.ts';
 import { stopLossesOf, type PodWithDataOutside, type StopLosses } from './plan/stop-losses.ts';
 import { readDataOutside } from './read-databases.ts';

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { openCluster } from 'ordinalset';
 import { afterAll, expect, test } from 'vitest';
+import { noPods, ordinal, TestServer } from '../../e2e/support/server.ts';
 import { Ring } from '../cassandra-ring.ts';
 import { recoverCassandra } from '../cassandra-stories.ts';
-import { noPods, ordinal, TestServer } from '../../e2e/support/server.ts';
 import { cassandraImage, noCassandra } from './cassandra-image.ts';
 
 const server = new TestServer();

@@ -1,8 +1,16 @@
 // Stands in for `cassandra` and `nodetool` where there is no JDK: a folder that all pods share is
 // the gossip, and statements are only noted. It refuses what Cassandra would get wrong or refuse.
 import { createHash, randomUUID } from 'node:crypto';
-import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { connect } from 'node:net';
 import { createServer } from 'node:tls';
 

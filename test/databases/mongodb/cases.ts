@@ -1,6 +1,13 @@
 // What the operator of MongoDB must do, among members of the model and among real ones.
-import { events, ordinalSets, persistentVolumeClaims, pods, secrets } from 'ordinalset';
-import { services, volumeSnapshots } from 'ordinalset';
+import {
+  events,
+  ordinalSets,
+  persistentVolumeClaims,
+  pods,
+  secrets,
+  services,
+  volumeSnapshots,
+} from 'ordinalset';
 import { expect } from 'vitest';
 import { isHealthy, readReport } from '../../../operators/mongodb/member-report.ts';
 import { Database, type World } from './world.ts';

@@ -1,9 +1,25 @@
 // A control plane without nodes, whose pods are members of the model: this file simulates their
 // node.
-import { createInformerFactory, findCondition, isConditionTrue, keyOf } from 'ordinalset';
-import { persistentVolumeClaims, pods, secrets, volumeSnapshots } from 'ordinalset';
-import { createController, defineCustomKind, field, splitKey, watchObjects } from 'ordinalset';
-import { silentLogger, systemClock, systemRandom, type Client, type Pod } from 'ordinalset';
+import {
+  createController,
+  createInformerFactory,
+  defineCustomKind,
+  field,
+  findCondition,
+  isConditionTrue,
+  keyOf,
+  persistentVolumeClaims,
+  pods,
+  secrets,
+  silentLogger,
+  splitKey,
+  systemClock,
+  systemRandom,
+  volumeSnapshots,
+  watchObjects,
+  type Client,
+  type Pod,
+} from 'ordinalset';
 import { startControlPlane } from 'ordinalset/testing';
 import { HEALTHY_READINESS_GATE, PORT } from '../../../operators/mongodb/names.ts';
 import { connectToModel } from './model-wire.ts';

@@ -5,8 +5,13 @@ import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { connectToPod, namespaces, nodes } from 'ordinalset';
-import { breakObject, mend, startControlPlane, startOperator } from 'ordinalset/testing';
-import type { StartedOperator } from 'ordinalset/testing';
+import {
+  breakObject,
+  mend,
+  startControlPlane,
+  startOperator,
+  type StartedOperator,
+} from 'ordinalset/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { mongodbOperator } from '../../../operators/mongodb/mongodb-operator.ts';
 import { PORT } from '../../../operators/mongodb/names.ts';

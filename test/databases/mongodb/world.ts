@@ -8,9 +8,9 @@ import {
   persistentVolumeClaims,
   pods,
   secrets,
+  type KubernetesObject,
   type Pod,
 } from 'ordinalset';
-import type { KubernetesObject } from 'ordinalset';
 import { waitFor, type ControlPlane } from 'ordinalset/testing';
 import { mongodbs, type MongoDB } from '../../../operators/mongodb/mongodb-kind.ts';
 import { stageOf, usesTls } from '../../../operators/mongodb/pod-stage.ts';

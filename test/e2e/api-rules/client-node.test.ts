@@ -1,5 +1,8 @@
 // @kubernetes/client-node against the API server over HTTPS. Its own undici asks for a newer Node
 // than ours; package.json gives it ours instead.
+import { connect, createServer, type AddressInfo } from 'node:net';
+import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import {
   CoreV1Api,
   Exec,
@@ -13,16 +16,13 @@ import {
   type V1ConfigMap,
   type V1Status,
 } from '@kubernetes/client-node';
-import { connect, createServer, type AddressInfo } from 'node:net';
-import { PassThrough } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { NodeConnection } from '../../../src/core/base/node-connection.ts';
+import { createTestApi, type TestApi } from '../../../src/cluster/apiserver/testing/test-api.ts';
 import {
   startTestHttpsServer,
   type TestHttpsServer,
 } from '../../../src/cluster/apiserver/testing/test-https-server.ts';
-import { createTestApi, type TestApi } from '../../../src/cluster/apiserver/testing/test-api.ts';
+import type { NodeConnection } from '../../../src/core/base/node-connection.ts';
 
 const namespace = 'default';
 let api: TestApi;

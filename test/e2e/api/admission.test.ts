@@ -4,8 +4,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   allowWithPatch,
   startWebhookServer,
+  type WebhookServer,
 } from '../../../src/cluster/apiserver/testing/webhook-server.ts';
-import type { WebhookServer } from '../../../src/cluster/apiserver/testing/webhook-server.ts';
 import { describeWithKubectl, TestServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 

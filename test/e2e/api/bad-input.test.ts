@@ -1,9 +1,9 @@
 // What is refused, and how: by the API (status codes and field paths), and by the command line (one
 // clear line, a non-zero exit, nothing lost).
 import { truncateSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { Agent, request } from 'node:https';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { Agent, request } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { loadKubeconfig } from '../../../src/core/client/connection/kubeconfig.ts';
 import { describeWithKubectl, makeDataDirectory, ordinal, TestServer } from '../support/server.ts';

@@ -6,13 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { Pod, TokenRequest } from '../../../src/core/api/generated/types.ts';
 import {
   allowWithPatch,
   startWebhookServer,
 } from '../../../src/cluster/apiserver/testing/webhook-server.ts';
-import { ordinalEnvtest, startEtcd, temporaryFolder } from './envtest-plane.ts';
+import type { Pod, TokenRequest } from '../../../src/core/api/generated/types.ts';
 import { describeUnless, noPods } from '../support/server.ts';
+import { ordinalEnvtest, startEtcd, temporaryFolder } from './envtest-plane.ts';
 
 const DEFAULT = '/api/v1/namespaces/default';
 const WHO_AM_I = 'POST /apis/authentication.k8s.io/v1/selfsubjectreviews';

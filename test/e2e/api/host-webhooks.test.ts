@@ -1,10 +1,11 @@
 // Webhooks of a process on the host, as who develops an operator runs them, while the server lives
 // in the network of the pods.
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startWebhookServer } from '../../../src/cluster/apiserver/testing/webhook-server.ts';
-import type { WebhookServer } from '../../../src/cluster/apiserver/testing/webhook-server.ts';
+import {
+  startWebhookServer,
+  type WebhookServer,
+} from '../../../src/cluster/apiserver/testing/webhook-server.ts';
 import { describeWithPods, TestServer } from '../support/server.ts';
 
 interface Hook {

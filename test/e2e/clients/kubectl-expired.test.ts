@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ApiHandler } from '../../../src/cluster/apiserver/api-request.ts';
+import { createTestApi, type TestApi } from '../../../src/cluster/apiserver/testing/test-api.ts';
 import {
   startTestHttpsServer,
   type TestHttpsServer,
 } from '../../../src/cluster/apiserver/testing/test-https-server.ts';
-import { createTestApi, type TestApi } from '../../../src/cluster/apiserver/testing/test-api.ts';
 import { createMemoryStore } from '../../../src/cluster/storage/memory-store.ts';
 import { follow, kubectlPath, otherKubectls, runCommand } from '../support/kubectl.ts';
 import { describeWithKubectl } from '../support/server.ts';

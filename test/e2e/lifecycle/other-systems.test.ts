@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { configMaps } from '../../../src/core/api/resources.ts';
 import { openCluster } from '../../../src/cluster/host/connection/open-cluster.ts';
+import { configMaps } from '../../../src/core/api/resources.ts';
 import { runCommand } from '../support/kubectl.ts';
 import { until } from '../support/until.ts';
 

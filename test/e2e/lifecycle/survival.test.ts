@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { Container } from '../../../src/core/api/generated/types.ts';
-import { leftovers } from '../support/leftovers.ts';
 import { runCommand } from '../support/kubectl.ts';
+import { leftovers } from '../support/leftovers.ts';
 import { IDLE, pod, shell, WEB_SCRIPT, webSet } from '../support/manifests.ts';
 import {
   describeWithPods,

@@ -3,10 +3,10 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { PodsOfMachine } from '../support/egress-pods.ts';
 import { pod } from '../support/manifests.ts';
 import { describeWithPods, isRunning } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { PodsOfMachine } from '../support/egress-pods.ts';
 
 /** Notes each time that it had no name for so long, and each connection to the outside. */
 const GAP_MS = 2000;

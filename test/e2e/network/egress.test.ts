@@ -2,10 +2,10 @@
 // own: everything here happens in namespaces that the test has made.
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { PodsOfMachine, users } from '../support/egress-pods.ts';
 import { describeWithPods } from '../support/server.ts';
 import { MACHINE_ADDRESS, type TestMachine } from '../support/test-machine.ts';
 import { until } from '../support/until.ts';
-import { PodsOfMachine, users } from '../support/egress-pods.ts';
 
 /** A web server of the machine, at one of its addresses. */
 async function listenOnMachine(machine: TestMachine, port: number, host: string) {

@@ -1,10 +1,10 @@
 // Ingresses and Gateways from a machine that is the test's own, where ports 80 and 443 are free.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { users } from '../support/egress-pods.ts';
 import { pod } from '../support/manifests.ts';
 import { describeWithPods, ordinalWords, TestServer } from '../support/server.ts';
 import { TestMachine } from '../support/test-machine.ts';
 import { until } from '../support/until.ts';
-import { users } from '../support/egress-pods.ts';
 
 const ANSWER = `require('node:http').createServer((asked, answer) => answer.end('web ' + asked.url)).listen(8000)`;
 

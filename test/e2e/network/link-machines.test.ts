@@ -5,8 +5,8 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runCommand } from '../support/kubectl.ts';
-import { askFrom, exportOf, linkOf, listOf, serviceOf, startMember } from './link-members.ts';
 import { describeUnless, noMounts, noPods, ordinal, TestServer } from '../support/server.ts';
+import { askFrom, exportOf, linkOf, listOf, serviceOf, startMember } from './link-members.ts';
 
 const WAIT = { timeout: 60_000, interval: 100 };
 const NEAR = '192.0.2.10';

@@ -3,9 +3,17 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { ListedLink } from '../../../src/cluster/multicluster/link/list-links.ts';
-import { askFrom, exportOf, linkOf, listOf, runIn } from './link-members.ts';
-import { serviceOf, setOf, startMember } from './link-members.ts';
 import { describeWithPods, ordinal, TestServer } from '../support/server.ts';
+import {
+  askFrom,
+  exportOf,
+  linkOf,
+  listOf,
+  runIn,
+  serviceOf,
+  setOf,
+  startMember,
+} from './link-members.ts';
 
 const WAIT = { timeout: 60_000, interval: 100 };
 const SET = 'nginx.shop.svc.clusterset.local';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { missingTools } from '../../../src/cluster/node/runtime/command-runner.ts';
-import { askFrom, listOf, runIn, serviceOf, setOf, startMember } from './link-members.ts';
 import { describeWithPods, ordinal, TestServer } from '../support/server.ts';
+import { askFrom, listOf, runIn, serviceOf, setOf, startMember } from './link-members.ts';
 
 const WAIT = { timeout: 60_000, interval: 100 };
 

@@ -1,6 +1,7 @@
 // NetworkPolicies between real pods, on a machine that is the test's own.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { missingTools } from '../../../src/cluster/node/runtime/command-runner.ts';
+import { PodsOfMachine, users } from '../support/egress-pods.ts';
 import { pod } from '../support/manifests.ts';
 import {
   describeUnless,
@@ -10,7 +11,6 @@ import {
   TestServer,
 } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { PodsOfMachine, users } from '../support/egress-pods.ts';
 
 const ANSWER = `
 for (const port of [8080, 8081]) {

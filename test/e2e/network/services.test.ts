@@ -1,9 +1,9 @@
 // Connections to Services, from pods and from a machine that is the test's own.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { PodsOfMachine, users } from '../support/egress-pods.ts';
 import { describeWithPods, ordinalWords, TestServer } from '../support/server.ts';
 import { TestMachine } from '../support/test-machine.ts';
 import { until } from '../support/until.ts';
-import { PodsOfMachine, users } from '../support/egress-pods.ts';
 
 /** Says who it is, to who has said something or nothing more, and to who sends a datagram. */
 const ANSWER = `

@@ -1,15 +1,15 @@
 // Pods of images: from a real registry, with entry points as the official images have them.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Container, PodSpec } from '../../../src/core/api/generated/types.ts';
-import { issueServer, makeAuthority } from '../../../src/core/pki/certificate-authority.ts';
 import {
   missingRegistryTools,
   startRegistryServer,
   type RegistryServer,
 } from '../../../src/cluster/node/image/registry/testing/registry-server.ts';
+import type { Container, PodSpec } from '../../../src/core/api/generated/types.ts';
+import { issueServer, makeAuthority } from '../../../src/core/pki/certificate-authority.ts';
 import { IDLE, pod } from '../support/manifests.ts';
 import { nginx, OFFICIAL_PROGRAMS, postgres, redis } from '../support/official-images.ts';
 import { describeUnless, isRootless, noPods, ordinal, TestServer } from '../support/server.ts';

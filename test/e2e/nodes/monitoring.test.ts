@@ -1,9 +1,9 @@
 // What charts for monitoring and logging look for on a node, asked from real pods.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { PodsOfMachine, users } from '../support/egress-pods.ts';
 import { shell } from '../support/manifests.ts';
 import { describeUnless, noPods, ordinalWords } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { PodsOfMachine, users } from '../support/egress-pods.ts';
 
 /** Prints status and body of a URL, asked with the pod's token and CA. */
 const SCRAPE = `

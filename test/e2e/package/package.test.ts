@@ -20,8 +20,8 @@ import manifest from '../../../package.json' with { type: 'json' };
 import { expectLightInstall } from '../../installs/install-size.ts';
 import { at, root } from '../../support/source-files.ts';
 import { runCommand } from '../support/kubectl.ts';
-import { describeUnless, describeWithPods, noPods, TestServer } from '../support/server.ts';
 import { leftovers } from '../support/leftovers.ts';
+import { describeUnless, describeWithPods, noPods, TestServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-package-'));

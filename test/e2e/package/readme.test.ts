@@ -19,11 +19,11 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { missingTools } from '../../../src/cluster/node/runtime/command-runner.ts';
 import { skipWithout } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
+import { quoteForUserShell } from '../../../src/core/shell/printed-commands.ts';
 import { at } from '../../support/source-files.ts';
 import { runCommand } from '../support/kubectl.ts';
 import { describeWithKubectl, ordinal } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { quoteForUserShell } from '../../../src/core/shell/printed-commands.ts';
 
 const NOBODY = 65_534;
 /** Where there is no bash, sh is that of BusyBox. */

@@ -7,20 +7,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { systemClock } from '../../../src/core/base/clock.ts';
-import { silentLogger } from '../../../src/core/base/logger.ts';
+import type { Pod, StatefulSet } from '../../../src/core/api/generated/types.ts';
+import { isNotFound } from '../../../src/core/api/meta/status-error.ts';
 import {
   controllerRevisions,
   leases,
   pods,
   statefulSets,
 } from '../../../src/core/api/resources.ts';
-import type { Pod, StatefulSet } from '../../../src/core/api/generated/types.ts';
-import { isNotFound } from '../../../src/core/api/meta/status-error.ts';
+import { systemClock } from '../../../src/core/base/clock.ts';
+import { silentLogger } from '../../../src/core/base/logger.ts';
 import type { Client } from '../../../src/core/client/client.ts';
-import { createClient } from '../../../src/core/client/create-client.ts';
 import { createHttpTransport } from '../../../src/core/client/connection/http-transport.ts';
 import { loadKubeconfig } from '../../../src/core/client/connection/kubeconfig.ts';
+import { createClient } from '../../../src/core/client/create-client.ts';
 import { ordinal, TestServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 

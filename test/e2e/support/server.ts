@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, test } from 'vitest';
 import { noGnuPrograms } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
 import { probeSandbox } from '../../../src/cluster/node/runtime/sandbox/probe-sandbox.ts';
+import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 import {
   follow,
   kubectlPath,
@@ -20,7 +21,6 @@ import {
 } from './kubectl.ts';
 import { leftovers } from './leftovers.ts';
 import { until } from './until.ts';
-import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 const ordinalCommand = fileURLToPath(new URL('../../../bin/ordinal.js', import.meta.url));
 

@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 import { LAST_APPLIED } from '../../../src/core/api/meta/patch/last-applied.ts';
 import { configMaps, deployments, statefulSets } from '../../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
 import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
-import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-apply-'));
 const env = { KUBECONFIG: join(folder, 'kubeconfig') };

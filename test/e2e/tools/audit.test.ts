@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { auditCluster } from '../../../src/tools/audit/audit-cluster.ts';
-import type { AuditReport } from '../../../src/tools/audit/report/report.ts';
 import { systemClock } from '../../../src/core/base/clock.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
+import { auditCluster } from '../../../src/tools/audit/audit-cluster.ts';
+import type { AuditReport } from '../../../src/tools/audit/report/report.ts';
 import { Api } from '../../scenarios/cluster.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-audit-'));

@@ -1,14 +1,29 @@
 // `ordinal check` as a command. The verdicts on real databases are tested by `npm run test:check`.
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
-import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import sqlite from 'node-sqlite3-wasm';
 import { afterAll, expect, test } from 'vitest';
 import type { CheckReport } from '../../../src/tools/check/plan/report.ts';
 import { follow, runCommand } from '../support/kubectl.ts';
 import { IDLE } from '../support/manifests.ts';
-import { describeUnless, describeWithPods, makeDataDirectory, noPods } from '../support/server.ts';
-import { ordinal, ordinalWords } from '../support/server.ts';
+import {
+  describeUnless,
+  describeWithPods,
+  makeDataDirectory,
+  noPods,
+  ordinal,
+  ordinalWords,
+} from '../support/server.ts';
 import { until } from '../support/until.ts';
 
 const root = makeDataDirectory();

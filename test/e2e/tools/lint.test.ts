@@ -1,7 +1,7 @@
 // `ordinal lint` and `ordinal plan --release` on a chart, with the real helm.
 import { expect, test } from 'vitest';
-import { createChartFixture } from '../../../src/tools/lint/render/charts.fixture.ts';
 import { startControlPlane } from '../../../src/testing.ts';
+import { createChartFixture } from '../../../src/tools/lint/render/charts.fixture.ts';
 import { runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
 

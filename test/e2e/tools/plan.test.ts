@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 import {
   clusterRoleBindings,
   clusterRoles,
@@ -10,11 +11,10 @@ import {
 } from '../../../src/core/api/resources.ts';
 import { systemClock } from '../../../src/core/base/clock.ts';
 import { objectsOf } from '../../../src/core/client/manifest-objects.ts';
-import { forecast } from '../../../src/tools/explain/forecast.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
+import { forecast } from '../../../src/tools/explain/forecast.ts';
 import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
-import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-plan-'));
 const env = { KUBECONFIG: join(folder, 'kubeconfig') };

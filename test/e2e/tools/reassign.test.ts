@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { dataOriginOf } from '../../../src/core/api/ordinal/data-origin.ts';
 import {
   persistentVolumeClaims,
   persistentVolumes,
   pods,
 } from '../../../src/core/api/resources.ts';
-import { dataOriginOf } from '../../../src/core/api/ordinal/data-origin.ts';
 import { systemClock } from '../../../src/core/base/clock.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
 import { claimNameOf, reassignVolume } from '../../../src/tools/reassign/reassign-volume.ts';

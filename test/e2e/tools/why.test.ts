@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 import {
   clusterRoles,
   pods,
@@ -12,13 +13,12 @@ import {
   statefulSets,
 } from '../../../src/core/api/resources.ts';
 import { systemClock } from '../../../src/core/base/clock.ts';
-import { why } from '../../../src/tools/explain/why.ts';
-import type { Explanation } from '../../../src/tools/explain/plan/reason.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
+import type { Explanation } from '../../../src/tools/explain/plan/reason.ts';
+import { why } from '../../../src/tools/explain/why.ts';
 import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-why-'));

@@ -1,8 +1,8 @@
 // A cluster that is as harsh as production: cloud disks, a power loss and SIGKILL, with short
 // timers.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { WrittenFiles } from '../../../src/core/api/ordinal/written-files.ts';
 import { probeSandbox } from '../../../src/cluster/node/runtime/sandbox/probe-sandbox.ts';
+import type { WrittenFiles } from '../../../src/core/api/ordinal/written-files.ts';
 import { pod, shell } from '../support/manifests.ts';
 import { describeWithPods, ordinal, TestServer } from '../support/server.ts';
 import { until } from '../support/until.ts';

@@ -5,8 +5,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { seededRandom } from '../../../src/core/base/random.ts';
 import { probeSandbox } from '../../../src/cluster/node/runtime/sandbox/probe-sandbox.ts';
+import { seededRandom } from '../../../src/core/base/random.ts';
 import { crashingBackups } from '../support/crashing-backups.ts';
 import { runCommand } from '../support/kubectl.ts';
 import { pod, shell } from '../support/manifests.ts';

@@ -2,6 +2,7 @@
 // storage classes and, if SNAPSHOTS is `true`, the snapshot API, and then serves them.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { openCluster } from '../../../src/cluster/host/connection/open-cluster.ts';
 import { splitKey } from '../../../src/core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../src/core/api/meta/status-error.ts';
 import { csiDrivers, customResourceDefinitions } from '../../../src/core/api/other-resources.ts';
@@ -20,7 +21,6 @@ import { createController } from '../../../src/core/client/controller.ts';
 import { createEventRecorder } from '../../../src/core/client/event-recorder.ts';
 import { createInformerFactory } from '../../../src/core/client/informer-factory.ts';
 import { watchObjects } from '../../../src/core/client/watches.ts';
-import { openCluster } from '../../../src/cluster/host/connection/open-cluster.ts';
 import { CLOUD_DRIVER, Disks } from './disks.ts';
 import { controlSnapshots, DEFAULT_SNAPSHOT_CLASS } from './snapshots.ts';
 import { RETRY, type StorageContext } from './storage-context.ts';

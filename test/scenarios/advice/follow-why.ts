@@ -2,9 +2,9 @@
 import { expect } from 'vitest';
 import type { Stage } from '../scenario.ts';
 import { headlessService } from '../test-set.ts';
+import { expectAdviceToEnd } from './advice-ends.ts';
 import type { Problem } from './situation.ts';
 import { paste, saveManifest, untilWhy, type Answer, type PrintedStep } from './user.ts';
-import { expectAdviceToEnd } from './advice-ends.ts';
 
 export async function followWhy(problem: Problem, stage: Stage): Promise<void> {
   const { db, namespace } = stage;

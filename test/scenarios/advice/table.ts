@@ -1,21 +1,21 @@
 // The table of situations in which the printed advice is followed to the letter.
 import type { Scenario } from '../scenario.ts';
+import { expectAdviceToEnd } from './advice-ends.ts';
 import { changeOfKind, changes, renamedTemplate } from './changes.ts';
 import { databaseProblems, passwordWithNewline } from './database-problems.ts';
 import { followPlan } from './follow-plan.ts';
 import { followWhy } from './follow-why.ts';
 import { leaveProblems } from './leave-problems.ts';
+import { abandonedMigration } from './migration-problems.ts';
 import { nodeProblems } from './node-problems.ts';
+import { changedConfig, misplacedVolumes, waitingScaleDown } from './ordinary-mistakes.ts';
+import { otherCommands } from './other-commands.ts';
+import { otherKinds } from './other-kinds.ts';
+import { restoreRefusals } from './restore-refusals.ts';
 import { serviceProblems } from './service-problems.ts';
 import { setProblems } from './set-problems.ts';
 import type { Problem } from './situation.ts';
 import { volumeProblems } from './volume-problems.ts';
-import { abandonedMigration } from './migration-problems.ts';
-import { otherCommands } from './other-commands.ts';
-import { otherKinds } from './other-kinds.ts';
-import { expectAdviceToEnd } from './advice-ends.ts';
-import { changedConfig, misplacedVolumes, waitingScaleDown } from './ordinary-mistakes.ts';
-import { restoreRefusals } from './restore-refusals.ts';
 
 export const problems: readonly Problem[] = [
   ...databaseProblems,

@@ -3,8 +3,8 @@
 import { writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../e2e/support/kubectl.ts';
-import { until } from '../../e2e/support/until.ts';
 import { ordinal } from '../../e2e/support/server.ts';
+import { until } from '../../e2e/support/until.ts';
 import { withDecoy, type Decoy } from '../../support/decoy.ts';
 import { outputOf } from '../cluster.ts';
 import type { Stage } from '../scenario.ts';

@@ -1,9 +1,9 @@
 // The real controllers of Deployments, ReplicaSets, Jobs and DaemonSets as one process.
-import { createInformerFactory } from '../../../src/core/client/informer-factory.ts';
 import { createDaemonSetController } from '../../../src/cluster/controllers/daemonset/daemonset-controller.ts';
 import { createDeploymentController } from '../../../src/cluster/controllers/deployment/deployment-controller.ts';
 import { createJobController } from '../../../src/cluster/controllers/job/job-controller.ts';
 import { createReplicaSetController } from '../../../src/cluster/controllers/replicaset/replicaset-controller.ts';
+import { createInformerFactory } from '../../../src/core/client/informer-factory.ts';
 import { internalErrors } from '../internal-errors.ts';
 import type { Program } from '../supervised-process.ts';
 import type { World } from '../world.ts';

@@ -1,8 +1,7 @@
 // Deployments, Jobs and DaemonSets beside a database: each is held to its own promise by what its
 // controllers make and delete.
 import type { Deployment, Pod } from '../../../src/core/api/generated/types.ts';
-import type { Json } from '../../../src/core/api/meta/object.ts';
-import { isTerminating, nameOf } from '../../../src/core/api/meta/object.ts';
+import { isTerminating, nameOf, type Json } from '../../../src/core/api/meta/object.ts';
 import { deployments, pods } from '../../../src/core/api/resources.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import type { History } from '../history.ts';

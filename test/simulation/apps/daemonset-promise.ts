@@ -1,9 +1,9 @@
 // A DaemonSet has one pod on each node, and an update takes down no more of them than it may.
+import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import type { DaemonSet, Pod, StatefulSet } from '../../../src/core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { daemonSets } from '../../../src/core/api/other-resources.ts';
 import { nodes, pods } from '../../../src/core/api/resources.ts';
-import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import { isReady, isUp } from '../plan-rules.ts';
 import type { AppsContext } from './apps.ts';
 

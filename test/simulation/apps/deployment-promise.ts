@@ -1,10 +1,10 @@
 // A Deployment never has fewer pods available than its strategy allows, as far as its controllers
 // decide on that: also when it is scaled in the middle of an update. Written from the guarantee,
 // not from the planner.
+import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Deployment, Pod, StatefulSet } from '../../../src/core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { deployments, pods } from '../../../src/core/api/resources.ts';
-import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import { isReady, isUp } from '../plan-rules.ts';
 import type { AppsContext } from './apps.ts';
 

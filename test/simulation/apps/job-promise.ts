@@ -1,11 +1,11 @@
 // A Job is complete when as many pods have succeeded as it asks for, has failed when more have
 // failed than it allows, and makes no pods after either.
+import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Job, Pod } from '../../../src/core/api/generated/types.ts';
 import { isConditionTrue } from '../../../src/core/api/meta/conditions.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { jobs } from '../../../src/core/api/other-resources.ts';
 import { pods } from '../../../src/core/api/resources.ts';
-import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import type { AppsContext } from './apps.ts';
 
 /** When the pods of a Job have ended, by uid. */

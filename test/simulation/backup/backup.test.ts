@@ -4,8 +4,8 @@ import { runBackup } from './run-backup.ts';
 import { runCrashing, type CrashingStory } from './run-crashing.ts';
 import { runOwned, type OwnedStory } from './run-owned.ts';
 import { runStatic, type StaticStory, runBlindBackup } from './run-static.ts';
-import type { BackupRun } from './stage.ts';
 import { hasGnuTar } from './small-application.ts';
+import type { BackupRun } from './stage.ts';
 
 /**
  * `sign` shows in the trace that a script has reached its situation. A failure prints the trace.

@@ -6,20 +6,20 @@ import { once, setMaxListeners } from 'node:events';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import { isResourcePath } from '../../../src/cluster/apiserver/request-info.ts';
 import type { Json } from '../../../src/core/api/meta/object.ts';
 import { pods } from '../../../src/core/api/resources.ts';
-import { isResourcePath } from '../../../src/cluster/apiserver/request-info.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import { StreamFailure } from '../../../src/core/client/exec-stream.ts';
 import type { ExecCommand, ExecOutcome } from '../../../src/core/client/exec.ts';
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
+import { stopScript } from '../../../src/core/volume-copy/broken-script.ts';
+import { Network, type Outage, isMoment, type Moment } from './network.ts';
 import { GROUP } from './random-cluster.ts';
 import type { Site } from './site.ts';
 import type { VirtualTime } from './virtual-time.ts';
-import { stopScript } from '../../../src/core/volume-copy/broken-script.ts';
-import { Network, type Outage, isMoment, type Moment } from './network.ts';
 
 export interface Interruption {
   readonly type: 'kill' | 'interrupt';

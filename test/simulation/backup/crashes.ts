@@ -3,8 +3,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerStatus, Pod } from '../../../src/core/api/generated/types.ts';
-import { isTerminating, keyOf, nameOf } from '../../../src/core/api/meta/object.ts';
-import { namespaceOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../../src/core/api/meta/object.ts';
 import { ignoring, isConflict, isNotFound } from '../../../src/core/api/meta/status-error.ts';
 import { formatTime } from '../../../src/core/base/pure/time.ts';
 import { claimNamesOf } from './owned-application.ts';

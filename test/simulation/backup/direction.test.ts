@@ -3,8 +3,12 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
+import { operationContextOf } from '../../../src/core/volume-copy/operation-context.ts';
+import { sha256 } from '../../../src/tools/backup/format/backup-format.ts';
 import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
+import { abortRestores } from '../../../src/tools/backup/unfinished/abort-restore.ts';
+import { finishAsPrinted, Place, runPrinted } from './place.ts';
 import {
   addressOf,
   CLAIM,
@@ -20,10 +24,6 @@ import {
   type SetShape,
 } from './small-application.ts';
 import { LEASE_OVER_MS, Stage } from './stage.ts';
-import { sha256 } from '../../../src/tools/backup/format/backup-format.ts';
-import { operationContextOf } from '../../../src/core/volume-copy/operation-context.ts';
-import { abortRestores } from '../../../src/tools/backup/unfinished/abort-restore.ts';
-import { finishAsPrinted, Place, runPrinted } from './place.ts';
 
 /** A terminal whose user gives this answer. */
 function terminal(answer: boolean) {

@@ -2,8 +2,8 @@
 // simulated, so no connection is opened.
 import { describe, expect, test } from 'vitest';
 import type { ConfigMap, NetworkPolicy } from '../../../src/core/api/generated/types.ts';
-import { nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
 import { matchesSelector } from '../../../src/core/api/meta/match-selector.ts';
+import { nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';

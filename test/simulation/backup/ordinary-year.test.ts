@@ -4,6 +4,11 @@ import { expect, test } from 'vitest';
 import { replaceCommands } from '../../../src/core/base/pure/command.ts';
 import { seededRandom } from '../../../src/core/base/random.ts';
 import { timeOfName } from '../../../src/tools/backup/format/backup-format.ts';
+import { smallerVolumeWarnings } from '../../../src/tools/backup/retention/backup-age.ts';
+import { planHoldRelease } from '../../../src/tools/backup/retention/many-holds.ts';
+import { overdueBackups } from '../../../src/tools/backup/retention/overdue-backups.ts';
+import type { RetentionPolicy } from '../../../src/tools/backup/retention/retention.ts';
+import { selectForAgeCheck } from '../../../src/tools/backup/retention/select-listed.ts';
 import {
   DAY_MS,
   DEFAULT_POLICY,
@@ -11,11 +16,6 @@ import {
   NightlyLocation,
   type State,
 } from '../../../src/tools/backup/testing/nightly-location.ts';
-import { smallerVolumeWarnings } from '../../../src/tools/backup/retention/backup-age.ts';
-import { planHoldRelease } from '../../../src/tools/backup/retention/many-holds.ts';
-import { overdueBackups } from '../../../src/tools/backup/retention/overdue-backups.ts';
-import type { RetentionPolicy } from '../../../src/tools/backup/retention/retention.ts';
-import { selectForAgeCheck } from '../../../src/tools/backup/retention/select-listed.ts';
 
 const NIGHTS = 400;
 const MB = 1e6;

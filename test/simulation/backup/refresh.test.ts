@@ -9,11 +9,12 @@ import {
   findUnfinishedRestores,
   finishOrUndoInstructions,
 } from '../../../src/tools/backup/plan/unfinished-restore.ts';
+import { viewNamespace } from '../../../src/tools/backup/restore/claims/claim-facts.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { selectForAgeCheck } from '../../../src/tools/backup/retention/select-listed.ts';
 import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
-import { viewNamespace } from '../../../src/tools/backup/restore/claims/claim-facts.ts';
 import {
   addressOf,
   CLAIM,
@@ -28,7 +29,6 @@ import {
   type SmallApplication,
 } from './small-application.ts';
 import { LEASE_OVER_MS } from './stage.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 
 const COPY = { newNamespace: 'staging' };
 const REFRESH = { ...COPY, inPlace: true };

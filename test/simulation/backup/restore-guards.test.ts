@@ -2,8 +2,17 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import type { PersistentVolumeClaim } from '../../../src/core/api/generated/types.ts';
 import { nameOf, controllerReference } from '../../../src/core/api/meta/object.ts';
+import { backup as takeBackup } from '../../../src/tools/backup/create/backup.ts';
+import type { BackupOutput } from '../../../src/tools/backup/create/part-writer.ts';
+import { planInPlace } from '../../../src/tools/backup/restore/in-place/in-place-plan.ts';
+import { previousData } from '../../../src/tools/backup/restore/in-place/previous-data.ts';
+import { replaceData } from '../../../src/tools/backup/restore/in-place/replace-data.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 import { planRestore } from '../../../src/tools/backup/restore/restore.ts';
+import { reassignVolume } from '../../../src/tools/reassign/reassign-volume.ts';
+import { pluralOf } from './site.ts';
 import {
   addressOf,
   CLAIM,
@@ -20,15 +29,6 @@ import {
   refusalWith,
   VOLUMES,
 } from './small-application.ts';
-import { planInPlace } from '../../../src/tools/backup/restore/in-place/in-place-plan.ts';
-import { replaceData } from '../../../src/tools/backup/restore/in-place/replace-data.ts';
-import { previousData } from '../../../src/tools/backup/restore/in-place/previous-data.ts';
-import type { BackupOutput } from '../../../src/tools/backup/create/part-writer.ts';
-import { pluralOf } from './site.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
-import type { PersistentVolumeClaim } from '../../../src/core/api/generated/types.ts';
-import { backup as takeBackup } from '../../../src/tools/backup/create/backup.ts';
-import { reassignVolume } from '../../../src/tools/reassign/reassign-volume.ts';
 
 const OTHER_POD = { containers: containersOf(), volumes: VOLUMES, nodeName: 'source-0' };
 const podOf = (name: string, labels: object = { app: 'other' }) => ({

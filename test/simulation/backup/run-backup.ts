@@ -9,12 +9,12 @@ import type {
 } from '../../../src/core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
 import { statusError } from '../../../src/core/api/meta/status-error.ts';
-import { backup } from '../../../src/tools/backup/create/backup.ts';
-import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
-import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
-import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
+import { backup } from '../../../src/tools/backup/create/backup.ts';
+import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
+import { restore } from '../../../src/tools/backup/restore/restore.ts';
+import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
 import type { Interruption, Command, CommandOptions } from './command.ts';
 import { dataSubject, differences, haveSameFiles, inventory, strays, titleOf } from './compare.ts';
 import { RandomCluster, type DrawnSet } from './random-cluster.ts';

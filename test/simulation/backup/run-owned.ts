@@ -4,8 +4,8 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
-import { backup, restore } from '../../../src/tools/backup/from-programs.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
+import { backup, restore } from '../../../src/tools/backup/from-programs.ts';
 import type { Interruption, Command } from './command.ts';
 import type { Outage } from './network.ts';
 import {

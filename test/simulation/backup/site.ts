@@ -2,10 +2,21 @@
 // volume is a directory of this machine.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { NODE_MONITOR_PERIODS } from '../../../src/cluster/controllers/nodelifecycle/nodelifecycle-controller.ts';
+import { noVolumeBackend } from '../../../src/cluster/controllers/persistentvolume/volume-backend.ts';
+import { selectControllers } from '../../../src/cluster/embedded/controller-names.ts';
+import { startEmbedded, type Embedded } from '../../../src/cluster/embedded/embedded.ts';
+import { createMemoryStore } from '../../../src/cluster/storage/memory-store.ts';
 import { DEFAULT_VERSION } from '../../../src/core/api/emulated-version.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../src/core/api/generated/types.ts';
-import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../src/core/api/meta/object.ts';
-import type { Json, KubernetesObject } from '../../../src/core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type Json,
+  type KubernetesObject,
+} from '../../../src/core/api/meta/object.ts';
 import { ignoring, isConflict, isNotFound } from '../../../src/core/api/meta/status-error.ts';
 import {
   persistentVolumeClaims,
@@ -21,11 +32,6 @@ import { createHttpTransport } from '../../../src/core/client/connection/http-tr
 import { createInformerFactory } from '../../../src/core/client/informer-factory.ts';
 import type { InformerFactory } from '../../../src/core/client/informer.ts';
 import type { Transport } from '../../../src/core/client/transport.ts';
-import { NODE_MONITOR_PERIODS } from '../../../src/cluster/controllers/nodelifecycle/nodelifecycle-controller.ts';
-import { noVolumeBackend } from '../../../src/cluster/controllers/persistentvolume/volume-backend.ts';
-import { selectControllers } from '../../../src/cluster/embedded/controller-names.ts';
-import { startEmbedded, type Embedded } from '../../../src/cluster/embedded/embedded.ts';
-import { createMemoryStore } from '../../../src/cluster/storage/memory-store.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 const CONTROLLERS = `scheduler, persistentvolume-binder, volumesnapshot, volumegroupsnapshot, statefulset,

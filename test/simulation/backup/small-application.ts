@@ -5,14 +5,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
+import { statusError } from '../../../src/core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import { backup, type BackupOptions } from '../../../src/tools/backup/create/backup.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import type { Command, CommandOptions } from './command.ts';
 import type { Address, Site } from './site.ts';
 import { Stage } from './stage.ts';
-import { statusError } from '../../../src/core/api/meta/status-error.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 
 export const hasGnuTar = spawnSync('tar', ['--version']).stdout?.includes('GNU tar');
 

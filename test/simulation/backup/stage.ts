@@ -15,7 +15,6 @@ import { fnv32 } from '../../../src/core/api/meta/fnv.ts';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
 import { errorMessage } from '../../../src/core/base/errors.ts';
 import { seededRandom, type Random, systemRandom } from '../../../src/core/base/random.ts';
-import { makeFolderIn } from '../../support/run-folder/folder-in.ts';
 import { backedUpFiles } from '../../support/ledger/backed-up-files.ts';
 import {
   filesIn,
@@ -23,6 +22,7 @@ import {
   DataLedger,
   type CountedFiles,
 } from '../../support/ledger/data-ledger.ts';
+import { makeFolderIn } from '../../support/run-folder/folder-in.ts';
 import type { Violation } from '../world.ts';
 import { Command, type CommandOptions } from './command.ts';
 import { drawOutage, OF_OUTAGE, type Outage } from './network.ts';

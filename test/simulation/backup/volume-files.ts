@@ -1,7 +1,12 @@
 // Random contents for a volume, and a description of a volume by which two are compared.
 import { createHash } from 'node:crypto';
-import { appendFileSync, chmodSync, linkSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
 import {
+  appendFileSync,
+  chmodSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
   readFileSync,
   readlinkSync,
   rmSync,

@@ -1,4 +1,5 @@
 // Simulated clusters that share a set, what their users do, and what must hold whatever happens.
+import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { findCondition } from '../../../src/core/api/meta/conditions.ts';
 import { isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
@@ -10,11 +11,10 @@ import {
   type SetHook,
 } from '../../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
-import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { seededRandom } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
-import { isNewerAssignment } from '../../../src/statefulset/controller/plan/divided/division.ts';
 import { isReady } from '../../../src/core/workload/plan/pod-state.ts';
+import { isNewerAssignment } from '../../../src/statefulset/controller/plan/divided/division.ts';
 import { World } from '../world.ts';
 import { SET, Site, type SiteOptions } from './site.ts';
 

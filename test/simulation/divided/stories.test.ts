@@ -7,6 +7,7 @@ import {
   type AnySetSpec,
   ordinalSets,
 } from '../../../src/core/api/ordinal/any-set.ts';
+import { withDefaults } from '../../../src/core/api/ordinal/ordinalset-defaults.ts';
 import {
   configMaps,
   endpointSlices,
@@ -16,11 +17,10 @@ import {
   secrets,
   services,
 } from '../../../src/core/api/resources.ts';
-import { withDefaults } from '../../../src/core/api/ordinal/ordinalset-defaults.ts';
-import { explainSet } from '../../../src/tools/explain/plan/sets/explain-set.ts';
+import { rolloutState } from '../../../src/statefulset/rollout/plan/rollout-state.ts';
 import { buildFacts } from '../../../src/tools/explain/plan/facts.fixture.ts';
 import { notesOnDividedSet } from '../../../src/tools/explain/plan/kinds/divided-notes.ts';
-import { rolloutState } from '../../../src/statefulset/rollout/plan/rollout-state.ts';
+import { explainSet } from '../../../src/tools/explain/plan/sets/explain-set.ts';
 import { SET } from './site.ts';
 import { reasonOf, Sites, type SitesOptions, templateOf } from './sites.ts';
 

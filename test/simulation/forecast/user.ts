@@ -8,9 +8,9 @@ import {
 } from '../../../src/core/api/resource-definition.ts';
 import { persistentVolumeClaims, statefulSets } from '../../../src/core/api/resources.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
+import { createClient } from '../../../src/core/client/create-client.ts';
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import { scaleObject } from '../../../src/core/client/scale-object.ts';
-import { createClient } from '../../../src/core/client/create-client.ts';
 import {
   pause,
   restart,

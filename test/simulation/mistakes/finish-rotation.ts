@@ -10,13 +10,13 @@ import {
   persistentVolumeClaims,
 } from '../../../src/core/api/resources.ts';
 import { pendingLeaves } from '../../../src/statefulset/controller/plan/membership/restart-to-leave.ts';
+import { withSetDefaults } from '../../../src/statefulset/controller/plan/observed-set.ts';
 import { cannotRun } from '../../../src/statefulset/controller/plan/rollout/pod-health.ts';
 import { DEFAULT_OPTIONS } from '../../../src/statefulset/controller/plan/testing/set-builder.ts';
 import type { Command } from '../../../src/tools/explain/plan/command.ts';
 import { snapshotOf } from '../../../src/tools/explain/plan/sets/engine-view.ts';
 import { explainPendingLeave } from '../../../src/tools/explain/plan/sets/explain-leaving.ts';
 import { forcedRolloutSteps } from '../../../src/tools/explain/plan/sets/forced-rollout.ts';
-import { withSetDefaults } from '../../../src/statefulset/controller/plan/observed-set.ts';
 import type { Cluster } from '../cluster.ts';
 import { changeSpec } from '../quorum/story.ts';
 import { NAMESPACE } from '../random-set.ts';

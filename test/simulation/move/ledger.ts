@@ -10,12 +10,12 @@ import { sleep } from '../../../src/core/base/clock.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import type { Random } from '../../../src/core/base/random.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/judge-emptiness.ts';
+import { isUp } from '../../../src/core/workload/plan/working-pods.ts';
 import type {
   VolumeCopySession,
   CopyRequest,
   PodOperations,
 } from '../../../src/tools/move/pod-operations.ts';
-import { isUp } from '../../../src/core/workload/plan/working-pods.ts';
 import { isSafe, type CountedFiles } from '../../support/ledger/data-ledger.ts';
 import type { Reality } from '../reality.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';

@@ -1,29 +1,29 @@
 // One seed: a set whose members write all the time is moved between two clusters, by commands that
 // are killed, frozen or interrupted at any request, and that resume or turn back at random.
+import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { semanticEqual } from '../../../src/core/api/meta/json-equal.ts';
 import { nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import {
+  MOVE_ANNOTATION,
+  MOVED_FROM,
+  moveRecordOf,
+} from '../../../src/core/api/ordinal/move-record.ts';
 import {
   podDisruptionBudgets,
   pods,
   persistentVolumeClaims,
   persistentVolumes,
 } from '../../../src/core/api/resources.ts';
-import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/judge-emptiness.ts';
-import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
-import { move } from '../../../src/tools/move/move.ts';
 import { isUp } from '../../../src/core/workload/plan/working-pods.ts';
-import {
-  MOVE_ANNOTATION,
-  MOVED_FROM,
-  moveRecordOf,
-} from '../../../src/core/api/ordinal/move-record.ts';
+import { move } from '../../../src/tools/move/move.ts';
+import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { setClientOf, type MoveCluster } from '../../../src/tools/move/site.ts';
 import { DataLedger } from '../../support/ledger/data-ledger.ts';
 import { Reality } from '../reality.ts';

@@ -2,10 +2,10 @@
 import { isConflict, isNotFound } from '../../../src/core/api/meta/status-error.ts';
 import { nodes, pods } from '../../../src/core/api/resources.ts';
 import type { Cluster } from '../cluster.ts';
+import { userEdits } from '../mistakes/story.ts';
 import { NAMESPACE } from '../random-set.ts';
 import type { Step } from '../scenario.ts';
 import { changeSpec, quorumEdits } from './story.ts';
-import { userEdits } from '../mistakes/story.ts';
 
 export const LATE_NODES = 'no-node-accepts-pods';
 

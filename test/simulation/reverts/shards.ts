@@ -1,6 +1,7 @@
 // An application in which each member has data that no other member has, as a model. A member hands
 // its data over when `hooks.leave` succeeds. The annotations are written out here as the guide
 // names them, so that the model depends on nothing of the planner.
+import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../src/core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets, type SetHook } from '../../../src/core/api/ordinal/any-set.ts';
@@ -10,7 +11,6 @@ import {
   pods,
 } from '../../../src/core/api/resources.ts';
 import type { HookOutcome } from '../../../src/core/workload/run-hook.ts';
-import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Plan, Snapshot } from '../../../src/statefulset/controller/plan/snapshot.ts';
 import type { Cluster } from '../cluster.ts';
 import { isPrimary } from '../database-user.ts';

@@ -1,7 +1,6 @@
 // The input of admission steps, and helpers to match a request by resource and operation.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { forbidden } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
+import { forbidden, type StatusError } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { HandlerContext, ResourceRequest } from '../handlers/handler-context.ts';
 

@@ -1,8 +1,8 @@
 // Authorizes approving and signing CSRs by signer, and restricts their subjects: upstream's
 // CertificateApproval, CertificateSigning and CertificateSubjectRestriction.
-import type { CertificateSigningRequest } from '../../../core/api/generated/types.ts';
 import { parseCertificateRequest } from '../../../core/api/certificates/certificate-request.ts';
 import { KUBE_CLIENT_SIGNER } from '../../../core/api/certificates/signers.ts';
+import type { CertificateSigningRequest } from '../../../core/api/generated/types.ts';
 import { goQuote } from '../../../core/api/meta/go-quote.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { MASTERS_GROUP } from '../api-request.ts';

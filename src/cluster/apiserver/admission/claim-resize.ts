@@ -3,8 +3,11 @@ import type { PersistentVolumeClaim, StorageClass } from '../../../core/api/gene
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import { storageClasses } from '../../../core/api/resources.ts';
 import { getObject } from '../registry/object-store.ts';
-import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  asRequestFor,
+  type AdmissionRequest,
+} from './admission-request.ts';
 
 /** Throws 403 for growth of an unbound claim or one whose class does not allow it. */
 export function claimResize(request: AdmissionRequest): void {

@@ -1,8 +1,7 @@
 // An ingress that names no class gets the default one.
 import type { Ingress } from '../../../core/api/generated/types.ts';
 import { ingressClasses } from '../../../core/api/other-resources.ts';
-import { asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { asRequestFor, type AdmissionRequest } from './admission-request.ts';
 import { defaultClass } from './default-class.ts';
 
 const IS_DEFAULT = 'ingressclass.kubernetes.io/is-default-class';

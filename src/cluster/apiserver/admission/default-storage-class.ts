@@ -1,8 +1,7 @@
 // SS-866: a claim that names no class gets the default one.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { storageClasses } from '../../../core/api/resources.ts';
-import { asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { asRequestFor, type AdmissionRequest } from './admission-request.ts';
 import { defaultClass } from './default-class.ts';
 
 const IS_DEFAULT: readonly string[] = [

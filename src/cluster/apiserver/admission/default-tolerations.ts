@@ -1,7 +1,6 @@
 // SS-942: by default, pods tolerate a node that is not ready or unreachable for five minutes.
 import type { Pod, Toleration } from '../../../core/api/generated/types.ts';
-import { asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { asRequestFor, type AdmissionRequest } from './admission-request.ts';
 
 const TAINTS: readonly string[] = [
   'node.kubernetes.io/not-ready',

@@ -4,8 +4,6 @@ import {
   CelAuthorizer,
   CelResourceCheck,
 } from '../../../core/api/admissionregistration/authorizer-functions.ts';
-import { integerOf } from '../../../core/api/meta/exact-json.ts';
-import type { Namespace } from '../../../core/api/generated/types.ts';
 import { compileInAdmission } from '../../../core/api/admissionregistration/compile-in-admission.ts';
 import type { Compilation, CompiledExpression } from '../../../core/api/cel/compile-expression.ts';
 import {
@@ -18,14 +16,16 @@ import {
 } from '../../../core/api/cel/language/values.ts';
 import { durationText, timestampText } from '../../../core/api/cel/libraries/times.ts';
 import { dynamicValue, unescapedName } from '../../../core/api/cel/schema-types.ts';
+import type { Namespace } from '../../../core/api/generated/types.ts';
+import { integerOf } from '../../../core/api/meta/exact-json.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { namespaces } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { loadSchemaCompilers } from '../custom-resources/load-schema-compilers.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { reviewRequestAttributes } from './webhooks/review.ts';
 import type { ConvertedRequest } from './match-request.ts';
+import { reviewRequestAttributes } from './webhooks/review.ts';
 
 /** An expression could not be compiled, or failed. */
 export class ExpressionError extends Error {

@@ -1,19 +1,19 @@
 // Applies the LimitRanges of a namespace: sets default resources on new pods, and checks that pods
 // and PVCs are within the bounds.
-import type { LimitRange, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import {
   applyLimitDefaults,
   claimLimitErrors,
   podLimitErrors,
 } from '../../../core/api/core/limit-range-constraints.ts';
+import type { LimitRange, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { limitRanges } from '../../../core/api/other-resources.ts';
 import { listObjects } from '../registry/object-store.ts';
 import {
   admissionForbiddenError,
   asRequestFor,
   asSubresourceRequest,
+  type AdmissionRequest,
 } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
 
 /** Sets the default requests and limits of the LimitRanges on containers that lack them. */
 export function applyLimitRangeDefaults(request: AdmissionRequest): void {

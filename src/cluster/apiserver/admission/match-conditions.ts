@@ -7,8 +7,8 @@ import {
   evaluateInScope,
   ExpressionError,
   expressionScopeOf,
+  type ExpressionScope,
 } from './expressions.ts';
-import type { ExpressionScope } from './expressions.ts';
 import type { ConvertedRequest } from './match-request.ts';
 
 export interface HasMatchConditions {

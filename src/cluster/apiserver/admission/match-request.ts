@@ -7,17 +7,17 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromObject, selectsEverything } from '../../../core/api/meta/labels.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { namespaces } from '../../../core/api/resources.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { notFound } from '../../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { namespaces } from '../../../core/api/resources.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
+import { thenMaybeAsync } from './maybe-async.ts';
 import {
   equivalentApiVersions,
   requestedApiVersion,
   type ConvertibleApiVersion,
 } from './object-forms.ts';
-import { thenMaybeAsync } from './maybe-async.ts';
 
 /** The attributes of a request that rules are matched against and that AdmissionReviews report. */
 export interface MatchAttributes {

@@ -1,9 +1,9 @@
 // Limits the Secrets of a pod, as upstream's ServiceAccount plugin does before and after mutation.
 // Mirror pods may use no Secrets, and a ServiceAccount can restrict its pods to the Secrets that it
 // lists.
-import type { Container, Pod, PodSpec, ServiceAccount } from '../../../core/api/generated/types.ts';
 import { isMirrorPod } from '../../../core/api/core/pod/mirror-pod.ts';
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import type { Container, Pod, PodSpec, ServiceAccount } from '../../../core/api/generated/types.ts';
 import { serviceAccounts } from '../../../core/api/resources.ts';
 import { getObject } from '../registry/object-store.ts';
 import {

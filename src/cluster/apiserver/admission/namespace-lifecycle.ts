@@ -1,10 +1,9 @@
 // Allows creating objects only in namespaces that exist and are not terminating (API-909, SS-612).
-import { namespaces } from '../../../core/api/resources.ts';
 import type { Namespace } from '../../../core/api/generated/types.ts';
 import { notFound, StatusError } from '../../../core/api/meta/status-error.ts';
+import { namespaces } from '../../../core/api/resources.ts';
 import { getObject } from '../registry/object-store.ts';
-import { admissionForbiddenError } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { admissionForbiddenError, type AdmissionRequest } from './admission-request.ts';
 
 const IMMORTAL: readonly string[] = ['default', 'kube-system', 'kube-public'];
 

@@ -1,6 +1,13 @@
 // Upstream's NodeRestriction, which checks what the authorizer cannot see. A kubelet may change
 // only its own Node and the pods on that node, and may not widen its own permissions or those of
 // the pods.
+import { parseCertificateRequest } from '../../../core/api/certificates/certificate-request.ts';
+import {
+  KUBELET_CLIENT_SIGNER,
+  KUBELET_SERVING_SIGNER,
+} from '../../../core/api/certificates/signers.ts';
+import { isMirrorPod, MIRROR_POD_ANNOTATION } from '../../../core/api/core/pod/mirror-pod.ts';
+import { referredKind } from '../../../core/api/core/pod/pod-references.ts';
 import type {
   CertificateSigningRequest,
   Node,
@@ -9,13 +16,6 @@ import type {
   ResourceSlice,
   TokenRequest,
 } from '../../../core/api/generated/types.ts';
-import { parseCertificateRequest } from '../../../core/api/certificates/certificate-request.ts';
-import {
-  KUBELET_CLIENT_SIGNER,
-  KUBELET_SERVING_SIGNER,
-} from '../../../core/api/certificates/signers.ts';
-import { isMirrorPod, MIRROR_POD_ANNOTATION } from '../../../core/api/core/pod/mirror-pod.ts';
-import { referredKind } from '../../../core/api/core/pod/pod-references.ts';
 import { compareBytewise } from '../../../core/api/meta/canonical-json.ts';
 import { goQuote } from '../../../core/api/meta/go-quote.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';

@@ -1,9 +1,8 @@
 // Taints a new node as not ready, so that it gets no pods until it becomes ready
 // (TaintNodesByCondition).
-import type { Node } from '../../../core/api/generated/types.ts';
 import { isSameTaint, TAINT } from '../../../core/api/core/node/taint.ts';
-import { asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import type { Node } from '../../../core/api/generated/types.ts';
+import { asRequestFor, type AdmissionRequest } from './admission-request.ts';
 
 const NOT_READY = { key: TAINT.notReady, effect: 'NoSchedule' };
 

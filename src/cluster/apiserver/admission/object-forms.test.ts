@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
 import {
-  DEFINITIONS,
   crdVersion,
+  DEFINITIONS,
   widget,
   widgets,
+  type Widget,
 } from '../custom-resources/definitions.fixture.ts';
-import type { Widget } from '../custom-resources/definitions.fixture.ts';
 import { createTestApi } from '../testing/test-api.ts';
 import {
   allowWithPatch,

@@ -7,8 +7,12 @@ import type { CustomResourceDefinition } from '../../../core/api/generated/types
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { storedVersionConversion } from '../../../core/api/other-forms.ts';
-import { groupVersion, isCustom } from '../../../core/api/resource-definition.ts';
-import type { CustomResource, ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import {
+  groupVersion,
+  isCustom,
+  type CustomResource,
+  type ResourceDefinition,
+} from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
 import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { createWebhookConverter } from '../custom-resources/convert-by-webhook.ts';

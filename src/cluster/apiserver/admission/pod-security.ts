@@ -1,23 +1,30 @@
 // Pod Security admission. It rejects pods that violate their namespace's level, and warns about
 // workloads that would create such pods.
-import type { Namespace, Pod, PodTemplateSpec } from '../../../core/api/generated/types.ts';
-import { checkPod, findingsDetail } from '../../../core/api/core/pod/pod-security/check-pod.ts';
-import { findingsReason } from '../../../core/api/core/pod/pod-security/check-pod.ts';
+import {
+  checkPod,
+  findingsDetail,
+  findingsReason,
+} from '../../../core/api/core/pod/pod-security/check-pod.ts';
 import type { CheckedPod } from '../../../core/api/core/pod/pod-security/pod-check.ts';
 import {
   compareLevels,
   podPolicies,
   policyText,
   samePolicy,
+  type PodPolicies,
+  type PodPolicy,
 } from '../../../core/api/core/pod/pod-security/pod-policy.ts';
-import type { PodPolicies, PodPolicy } from '../../../core/api/core/pod/pod-security/pod-policy.ts';
+import type { Namespace, Pod, PodTemplateSpec } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { invalid, qualifiedResource } from '../../../core/api/meta/status-error.ts';
 import { namespaces, pods } from '../../../core/api/resources.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
-import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  asRequestFor,
+  type AdmissionRequest,
+} from './admission-request.ts';
 
 /** Subresources that cannot change a pod's privileges. */
 const IGNORED_PARTS: readonly string[] = ['binding', 'eviction', 'status'];

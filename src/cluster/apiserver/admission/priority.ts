@@ -3,8 +3,11 @@ import type { Pod, PodSpec, PriorityClass } from '../../../core/api/generated/ty
 import { priorityClasses } from '../../../core/api/other-resources.ts';
 import type { Store } from '../../storage/store.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
-import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  asRequestFor,
+  type AdmissionRequest,
+} from './admission-request.ts';
 
 const DEFAULT_PREEMPTION = 'PreemptLowerPriority';
 

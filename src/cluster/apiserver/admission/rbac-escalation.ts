@@ -16,13 +16,13 @@ import {
   RBAC_GROUP,
   uncoveredRules,
 } from '../../../core/api/rbac/policy-rule.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
   clusterRoleBindings,
   clusterRoles,
   roleBindings,
   roles,
 } from '../../../core/api/resources.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { MASTERS_GROUP } from '../api-request.ts';
 import {
   admissionForbiddenError,

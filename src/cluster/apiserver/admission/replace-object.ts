@@ -1,8 +1,8 @@
 // Replaces the request's object with the result of a webhook or policy, decoded and defaulted as if
 // a client had sent it.
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { internalError, StatusError } from '../../../core/api/meta/status-error.ts';
-import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { decodeBody } from '../handlers/body.ts';
 import { ruleContextAt } from '../handlers/handler-context.ts';

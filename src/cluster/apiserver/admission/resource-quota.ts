@@ -3,15 +3,13 @@
 // so that rejected writes are not charged.
 import type { ResourceQuota } from '../../../core/api/generated/types.ts';
 import { resourceQuotas } from '../../../core/api/other-resources.ts';
-import { chargeQuota } from '../../../core/api/quota/charge-quota.ts';
-import type { QuotaCharge } from '../../../core/api/quota/charge-quota.ts';
+import { chargeQuota, type QuotaCharge } from '../../../core/api/quota/charge-quota.ts';
 import { quotaEvaluator } from '../../../core/api/quota/quota-evaluators.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { StoredEntry } from '../../storage/store.ts';
 import { collectionPrefix } from '../registry/object-keys.ts';
 import { encodeObject, storedObjectOf } from '../registry/stored-view.ts';
-import { admissionForbiddenError } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { admissionForbiddenError, type AdmissionRequest } from './admission-request.ts';
 
 interface Payment {
   readonly entry: StoredEntry;

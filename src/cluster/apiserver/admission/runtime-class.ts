@@ -3,8 +3,11 @@ import type { Pod, PodSpec, RuntimeClass } from '../../../core/api/generated/typ
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { runtimeClasses } from '../../../core/api/other-resources.ts';
 import { getObject } from '../registry/object-store.ts';
-import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  asRequestFor,
+  type AdmissionRequest,
+} from './admission-request.ts';
 
 /** Throws 403 for a class that doesn't exist, and for a pod that contradicts its class. */
 export function runtimeClass(request: AdmissionRequest): void {

@@ -1,4 +1,5 @@
 // Gives pods their service account, its pull secrets and the volume with its token (API-1108).
+import { isMirrorPod } from '../../../core/api/core/pod/mirror-pod.ts';
 import type {
   Container,
   Namespace,
@@ -7,13 +8,15 @@ import type {
   ServiceAccount,
   Volume,
 } from '../../../core/api/generated/types.ts';
-import { isMirrorPod } from '../../../core/api/core/pod/mirror-pod.ts';
 import { namespaces, serviceAccounts } from '../../../core/api/resources.ts';
 import { nameSuffix } from '../../../core/base/random.ts';
 import { objectKey } from '../registry/object-keys.ts';
 import { getObject } from '../registry/object-store.ts';
-import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  asRequestFor,
+  type AdmissionRequest,
+} from './admission-request.ts';
 
 const DEFAULT_NAME = 'default';
 const VOLUME_PREFIX = 'kube-api-access-';

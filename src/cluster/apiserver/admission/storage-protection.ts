@@ -1,6 +1,5 @@
 // Adds the finalizers that protect PVCs, volumes and attribute classes in use (SS-871, SS-872).
-import { asRequestFor } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { asRequestFor, type AdmissionRequest } from './admission-request.ts';
 
 const PROTECTED: ReadonlyMap<string, string> = new Map([
   ['persistentvolumeclaims', 'kubernetes.io/pvc-protection'],

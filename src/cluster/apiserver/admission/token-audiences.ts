@@ -1,12 +1,12 @@
 // The token audiences that a kubelet may request for a pod: those of its projected volumes and of
 // its CSI drivers.
+import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type {
   CSIDriver,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
 } from '../../../core/api/generated/types.ts';
-import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import { csiDrivers } from '../../../core/api/other-resources.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../core/api/resources.ts';
 import type { Store } from '../../storage/store.ts';

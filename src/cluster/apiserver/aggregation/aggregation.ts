@@ -1,8 +1,11 @@
 // The aggregation layer: which extension API servers exist, how to reach them, and what they serve.
 import type { Runnable } from '../../../core/base/runnable.ts';
 import { createRemoteApis, type GroupVersions, type RemoteApis } from './remote-apis.ts';
-import { createRemoteClient } from './remote-client.ts';
-import type { RemoteClient, RemoteClientOptions } from './remote-client.ts';
+import {
+  createRemoteClient,
+  type RemoteClient,
+  type RemoteClientOptions,
+} from './remote-client.ts';
 import { createRemoteDiscovery, type RemoteDiscovery } from './remote-discovery.ts';
 
 /**

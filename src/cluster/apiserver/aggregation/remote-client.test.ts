@@ -4,17 +4,17 @@ import { createServer as createHttpsServer } from 'node:https';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { beforeEach, expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { createMemoryStore } from '../../storage/memory-store.ts';
-import type { ApiRequest } from '../api-request.ts';
 import {
   issueClient,
   issueServer,
   makeAuthority,
 } from '../../../core/pki/certificate-authority.ts';
+import { createMemoryStore } from '../../storage/memory-store.ts';
+import type { ApiRequest } from '../api-request.ts';
 import { parseRequestInfo } from '../request-info.ts';
-import { requestRemoteObject } from './request-remote-object.ts';
 import type { RemoteApi } from './remote-apis.ts';
 import { createRemoteClient, type RemoteClient } from './remote-client.ts';
+import { requestRemoteObject } from './request-remote-object.ts';
 
 const authority = makeAuthority(Date.now(), 'ca');
 const api: RemoteApi = {

@@ -1,20 +1,25 @@
 // Connects to extension API servers with the front proxy's client certificate, which makes them
 // trust the user in the X-Remote-* headers.
-import { Agent, request as httpRequest } from 'node:http';
-import type { ClientRequestArgs, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import {
+  Agent,
+  request as httpRequest,
+  type ClientRequestArgs,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+} from 'node:http';
 import { Readable, type Duplex } from 'node:stream';
 import type { APIServiceSpec } from '../../../core/api/generated/types.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { tls } from '../../../core/base/late-builtins.ts';
-import type { UserInfo } from '../api-request.ts';
 import type { KeyedCertificate } from '../../../core/pki/certificate-authority.ts';
-import { waitForTlsHandshake } from '../wire/handshake.ts';
+import type { UserInfo } from '../api-request.ts';
+import { createTlsOptionsForCaBundle, type TlsOptionsForCaBundle } from '../identity/trust.ts';
 import {
   findServiceEndpoint,
   type ServiceEndpoint,
   type ServiceNetwork,
 } from '../service-endpoint.ts';
-import { createTlsOptionsForCaBundle, type TlsOptionsForCaBundle } from '../identity/trust.ts';
+import { waitForTlsHandshake } from '../wire/handshake.ts';
 import type { RemoteApi } from './remote-apis.ts';
 
 export interface RemoteCall {

@@ -1,19 +1,24 @@
 // Requests of our own controllers to extension API servers. They return objects, not bytes.
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { jsonText, parseExact } from '../../../core/api/meta/exact-json.ts';
 import { defineBuiltinResource } from '../../../core/api/define-resource.ts';
 import type { Status } from '../../../core/api/generated/types.ts';
-import { StatusError, statusError } from '../../../core/api/meta/status-error.ts';
+import { jsonText, parseExact } from '../../../core/api/meta/exact-json.ts';
 import type { JsonObject } from '../../../core/api/meta/object.ts';
+import { StatusError, statusError } from '../../../core/api/meta/status-error.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
-import { asSynthesizedObject } from '../api-request.ts';
-import type { ApiRequest, ApiResponse, ApiWatchEvent, WatchResponse } from '../api-request.ts';
+import {
+  asSynthesizedObject,
+  type ApiRequest,
+  type ApiResponse,
+  type ApiWatchEvent,
+  type WatchResponse,
+} from '../api-request.ts';
+import type { RequestInfo } from '../request-info.ts';
 import { connectionErrorText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
 import { requestTimeoutMs } from '../wire/request-timeout.ts';
-import type { RequestInfo } from '../request-info.ts';
 import type { RemoteApi } from './remote-apis.ts';
 import type { RemoteCall, RemoteClient } from './remote-client.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { readAuditPolicy } from './audit-policy.ts';
 import type { Attributes } from '../authorization/attributes.ts';
+import { readAuditPolicy } from './audit-policy.ts';
 
 const policyOf = (rules: readonly object[], rest: object = {}) =>
   readAuditPolicy({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules, ...rest });

@@ -1,8 +1,8 @@
 // An audit.k8s.io/v1 Policy. The first matching rule sets a request's audit level. Requests that
 // match no rule are not logged.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import type { Attributes } from '../authorization/attributes.ts';
 import type { UserInfo } from '../api-request.ts';
+import type { Attributes } from '../authorization/attributes.ts';
 
 export const LEVELS = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
 export type AuditLevel = (typeof LEVELS)[number];

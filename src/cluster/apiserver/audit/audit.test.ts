@@ -4,9 +4,9 @@ import { get, request } from 'node:https';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { notFound } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
-import { readAuditPolicy } from './audit-policy.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
+import { readAuditPolicy } from './audit-policy.ts';
 
 const events: object[] = [];
 let edge: TestHttpsServer;

@@ -1,11 +1,14 @@
 // Writes audit events (audit.k8s.io/v1). A policy selects the requests, their stages, and whether
 // bodies are included.
-import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { StatusError } from '../../../core/api/meta/status-error.ts';
+import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
-import type { Random } from '../../../core/base/random.ts';
 import { formatMicroTime } from '../../../core/base/pure/time.ts';
+import type { Random } from '../../../core/base/random.ts';
 import type { ApiRequest, ApiResponse, UserInfo } from '../api-request.ts';
+import type { Attributes } from '../authorization/attributes.ts';
+import { bodyValue } from '../handlers/body-text.ts';
+import type { HttpExchange } from '../wire/exchange.ts';
 import {
   LEVELS,
   defaultAuditPolicy,
@@ -14,9 +17,6 @@ import {
   type AuditPolicy,
   type AuditStage,
 } from './audit-policy.ts';
-import type { Attributes } from '../authorization/attributes.ts';
-import type { HttpExchange } from '../wire/exchange.ts';
-import { bodyValue } from '../handlers/body-text.ts';
 
 /** The sink for audit events. It must not throw or block. */
 export interface AuditLog {

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../core/base/random.ts';
-import { createTestApi, type TestApi } from '../testing/test-api.ts';
 import type { UserInfo } from '../api-request.ts';
+import { createTestApi, type TestApi } from '../testing/test-api.ts';
 import { createAuthorizer, type Authorizer } from './authorizer.ts';
 import { bootstrapPolicy } from './bootstrap-policy.ts';
 

@@ -1,5 +1,7 @@
 // Authorizes kubelets as upstream's Node authorizer does (API-1105). A kubelet may access its own
 // Node and Lease, the pods on its node, and the objects that those pods refer to.
+import { isMirrorPod } from '../../../core/api/core/pod/mirror-pod.ts';
+import { podReferences, type PodReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -9,10 +11,8 @@ import type {
   SecretReference,
   VolumeAttachment,
 } from '../../../core/api/generated/types.ts';
-import { isMirrorPod } from '../../../core/api/core/pod/mirror-pod.ts';
-import { podReferences, type PodReferences } from '../../../core/api/core/pod/pod-references.ts';
-import { goQuote } from '../../../core/api/meta/go-quote.ts';
 import { parseFieldSelector, requiredFieldValue } from '../../../core/api/meta/field-selector.ts';
+import { goQuote } from '../../../core/api/meta/go-quote.ts';
 import { resourceSlices, volumeAttachments } from '../../../core/api/other-resources.ts';
 import { allowsAction } from '../../../core/api/rbac/policy-rule.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../core/api/resources.ts';

@@ -1,9 +1,8 @@
 // Converts custom resources with a webhook (API-1008), and validates the result. Of the metadata, a
 // conversion may change only labels and annotations.
-import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { WebhookConversion } from '../../../core/api/generated/types.ts';
-import { isJsonObject } from '../../../core/api/meta/object.ts';
-import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
+import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { internalError } from '../../../core/api/meta/status-error.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Random } from '../../../core/base/random.ts';

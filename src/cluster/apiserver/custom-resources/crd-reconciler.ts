@@ -1,24 +1,28 @@
 // Reconciles CRDs right after they are written (API-1006, API-1007): accepts names, establishes
 // them, and deletes the objects of a terminating CRD. Upstream does this asynchronously.
-import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import { namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
 import {
   CLEANUP_FINALIZER,
   desiredCrdStatus,
 } from '../../../core/api/apiextensions/definition-status.ts';
+import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { backoffMs } from '../../../core/base/pure/backoff.ts';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import type { Random } from '../../../core/base/random.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { backoffMs } from '../../../core/base/pure/backoff.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Random } from '../../../core/base/random.ts';
 import type { Store } from '../../storage/store.ts';
 import { registerCrdApiServices } from '../api-services/register-services.ts';
-import { changeIfExists, listObjects } from '../registry/object-store.ts';
-import type { ObjectChange, ObjectTarget } from '../registry/object-store.ts';
+import {
+  changeIfExists,
+  listObjects,
+  type ObjectChange,
+  type ObjectTarget,
+} from '../registry/object-store.ts';
 
 export interface CrdReconcilerOptions {
   readonly store: Store;

@@ -1,19 +1,21 @@
 // The custom resources that are served: those of the established CRDs in the store, kept in sync by
 // a watch. A CRD is processed when its resource is first requested.
-import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
-import { compileSchemaRules } from '../../../core/api/cel/schema-rules.ts';
 import { customResourcesOf, isEstablished } from '../../../core/api/apiextensions/custom-kind.ts';
-import type { CustomResource } from '../../../core/api/resource-definition.ts';
 import { byVersionPriority } from '../../../core/api/apiextensions/version-priority.ts';
+import { compileSchemaRules } from '../../../core/api/cel/schema-rules.ts';
+import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
-import { groupVersion } from '../../../core/api/resource-definition.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import {
+  groupVersion,
+  type CustomResource,
+  type ResourceDefinition,
+} from '../../../core/api/resource-definition.ts';
 import type { Store } from '../../storage/store.ts';
-import { createWebhookConverter, type ConversionOptions } from './convert-by-webhook.ts';
-import { createWebhookStore, type WebhookStore } from './webhook-store.ts';
 import { createConvertingStore } from '../registry/converting-store.ts';
 import { cachedDerivation } from '../registry/derived-view.ts';
+import { createWebhookConverter, type ConversionOptions } from './convert-by-webhook.ts';
+import { createWebhookStore, type WebhookStore } from './webhook-store.ts';
 
 export interface CustomResources {
   /**

@@ -3,14 +3,14 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
 import {
+  crdVersion,
   createWidgetCrd,
   DEFINITIONS,
-  crdVersion,
   widget,
   widgets,
   WIDGETS,
+  type Widget,
 } from './definitions.fixture.ts';
-import type { Widget } from './definitions.fixture.ts';
 
 let api: TestApi;
 

@@ -1,9 +1,9 @@
 // Watches of custom objects end when their CRD is changed or deleted, as upstream's do, because
 // they use the old schema. Clients then start a new watch.
-import type { CustomResource } from '../../../core/api/resource-definition.ts';
 import { isSameKind } from '../../../core/api/apiextensions/custom-kind.ts';
-import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
 import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
+import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
+import type { CustomResource } from '../../../core/api/resource-definition.ts';
 import type { Store, StoredEntry } from '../../storage/store.ts';
 import type { OpenWatch, WatchResponse } from '../api-request.ts';
 import { objectKey } from '../registry/object-keys.ts';

@@ -3,8 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
-import { createWidgetCrd, widget, WIDGETS } from './definitions.fixture.ts';
-import type { Widget } from './definitions.fixture.ts';
+import { createWidgetCrd, widget, WIDGETS, type Widget } from './definitions.fixture.ts';
 
 const ID = 1146873210987654321n;
 const MAX = 2n ** 63n - 1n;

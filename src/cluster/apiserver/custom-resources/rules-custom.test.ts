@@ -3,8 +3,8 @@ import { request as httpsRequest } from 'node:https';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { CustomResourceDefinition, Status } from '../../../core/api/generated/types.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createCustomResources } from './custom-registry.ts';
 import {
   createWidgetCrd,

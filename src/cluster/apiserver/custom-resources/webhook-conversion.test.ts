@@ -6,8 +6,14 @@ import type { JsonObject } from '../../../core/api/meta/object.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { ensureCertificates } from '../identity/certificates.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
-import { DEFINITIONS, crdVersion, widget, widgets, WIDGETS } from './definitions.fixture.ts';
-import type { Widget } from './definitions.fixture.ts';
+import {
+  crdVersion,
+  DEFINITIONS,
+  widget,
+  widgets,
+  WIDGETS,
+  type Widget,
+} from './definitions.fixture.ts';
 
 interface Review {
   readonly request: {

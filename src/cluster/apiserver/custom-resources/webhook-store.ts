@@ -3,8 +3,7 @@
 // handler again.
 import { parseExact } from '../../../core/api/meta/exact-json.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { groupVersion } from '../../../core/api/resource-definition.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type {
   ValueEncoder,
   Store,

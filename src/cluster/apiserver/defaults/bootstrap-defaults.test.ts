@@ -6,13 +6,13 @@ import type {
   PriorityLevelConfiguration,
   ServiceCIDR,
 } from '../../../core/api/generated/types.ts';
-import { rulesFor } from '../served-kinds.ts';
 import { ruleContext } from '../../../core/api/kind-rules.fixture.ts';
 import { flowSchemas, ipAddresses, priorityLevels } from '../../../core/api/other-resources.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
 import { seededRandom } from '../../../core/base/random.ts';
 import { DEFAULT_CLUSTER_IP_RANGE } from '../api-handler.ts';
 import { objectKey } from '../registry/object-keys.ts';
+import { rulesFor } from '../served-kinds.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
 import { bootstrapDefaults } from './bootstrap-defaults.ts';
 

@@ -1,7 +1,7 @@
 // Stores our bundled objects as a POST would, but without validation, which tests have done and
 // which would slow down the start.
-import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import { desiredCrdStatus } from '../../../core/api/apiextensions/definition-status.ts';
+import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import type { RuleContext } from '../../../core/api/kind-rules.ts';
 import { managedFieldsAfterUpdate } from '../../../core/api/meta/apply/field-manager.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -9,8 +9,8 @@ import { customResourceDefinitions } from '../../../core/api/other-resources.ts'
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { fieldManagement, setManagedFields } from '../handlers/field-tracking.ts';
 import type { Store } from '../../storage/store.ts';
+import { fieldManagement, setManagedFields } from '../handlers/field-tracking.ts';
 import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
 import { rulesFor } from '../served-kinds.ts';

@@ -1,12 +1,11 @@
 // Answers the discovery paths /api, /apis, /apis/<group>, /api/v1 and /apis/<group>/<version>.
 // All documents derive from the table of resources and are built when first asked for.
 import { createHash } from 'node:crypto';
-import type { RemoteVersion } from '../aggregation/remote-discovery.ts';
-import { resourceNotServed } from '../request-info.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
-import { negotiate, parseAccept } from '../wire/negotiation.ts';
-import type { AcceptClause, RouteClass } from '../wire/negotiation.ts';
+import type { RemoteVersion } from '../aggregation/remote-discovery.ts';
+import { resourceNotServed } from '../request-info.ts';
+import { negotiate, parseAccept, type AcceptClause, type RouteClass } from '../wire/negotiation.ts';
 import { AGGREGATED_TYPE, aggregatedDocument } from './aggregated.ts';
 import { servedGroups, type ServedGroup } from './group-versions.ts';
 import {

@@ -3,8 +3,8 @@
 import { request as httpsRequest } from 'node:https';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { builtinResources } from '../../../core/api/resources.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { versionInfo } from '../version.ts';
 import { createDiscovery } from './discovery.ts';
 

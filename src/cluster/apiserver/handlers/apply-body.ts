@@ -1,16 +1,14 @@
 // Parses the YAML or JSON body of a server-side apply (API-601, API-606).
 import { isUtf8 } from 'node:buffer';
 import { jsonText, parseExact } from '../../../core/api/meta/exact-json.ts';
-import { isJsonObject } from '../../../core/api/meta/object.ts';
-import type { Json, JsonObject } from '../../../core/api/meta/object.ts';
+import { isJsonObject, type Json, type JsonObject } from '../../../core/api/meta/object.ts';
 import {
   membersIfDuplicate,
   parseJson,
   JsonSyntaxError,
 } from '../../../core/api/meta/parse-json.ts';
 import { jsonKind } from '../../../core/api/meta/patch/patch-error.ts';
-import { badRequest } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
+import { badRequest, type StatusError } from '../../../core/api/meta/status-error.ts';
 import type { ApiRequest } from '../api-request.ts';
 import type { FieldValidation } from './write-options.ts';
 

@@ -1,21 +1,23 @@
 // Reads a server-side apply request, and computes the desired object (API-640 … API-653).
-import { DecodeError } from '../../../core/api/meta/decode-context.ts';
-import { fieldPathText } from '../../../core/api/meta/apply/field-set.ts';
 import {
   applyWithManagedFields,
   setsManagedFields,
+  type ApplyOutcome,
+  type FieldManagement,
 } from '../../../core/api/meta/apply/field-manager.ts';
-import type { ApplyOutcome, FieldManagement } from '../../../core/api/meta/apply/field-manager.ts';
+import { fieldPathText } from '../../../core/api/meta/apply/field-set.ts';
 import { TypedValueError } from '../../../core/api/meta/apply/list-items.ts';
 import type { Manager } from '../../../core/api/meta/apply/managers.ts';
 import { ApplyConflictError } from '../../../core/api/meta/apply/updater.ts';
 import { validateTyped } from '../../../core/api/meta/apply/validate-typed.ts';
-import { stringField } from '../../../core/api/meta/object.ts';
-import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
-import { badRequest, statusError } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
-import { groupVersion } from '../../../core/api/resource-definition.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { DecodeError } from '../../../core/api/meta/decode-context.ts';
+import {
+  stringField,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { badRequest, statusError, type StatusError } from '../../../core/api/meta/status-error.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { ApiRequest } from '../api-request.ts';
 import { isQueryParameterTrue } from '../request-info.ts';
 import { readApplyConfiguration } from './apply-body.ts';

@@ -5,11 +5,10 @@ import type {
   ManagedFieldsEntry,
   Pod,
   StatefulSet,
+  Status,
 } from '../../../core/api/generated/types.ts';
-import type { Status } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { createTestApi } from '../testing/test-api.ts';
-import type { TestApi, TestReply } from '../testing/test-api.ts';
+import { createTestApi, type TestApi, type TestReply } from '../testing/test-api.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const SETS = '/apis/apps/v1/namespaces/default/statefulsets';

@@ -4,16 +4,13 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { conflict, isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { objectKey } from '../registry/object-keys.ts';
-import { readApplyPatch } from './apply-patch.ts';
-import type { ApplyPatch } from './apply-patch.ts';
+import { readApplyPatch, type ApplyPatch } from './apply-patch.ts';
 import { assertNameMatchesPath, ensureNamespaceMatchesPath } from './body.ts';
 import { createDecodedObject } from './create-object.ts';
 import { fieldManagement } from './field-tracking.ts';
 import { objectResponse, targetOf } from './get.ts';
-import { ruleContextAt } from './handler-context.ts';
-import type { HandlerContext, ResourceRequest } from './handler-context.ts';
-import { updateObject } from './update-object.ts';
-import type { UpdateStrategy } from './update-object.ts';
+import { ruleContextAt, type HandlerContext, type ResourceRequest } from './handler-context.ts';
+import { updateObject, type UpdateStrategy } from './update-object.ts';
 import { withWarningsOnError } from './warned.ts';
 
 /** The maximum attempts of an apply whose object is concurrently created or deleted. */

@@ -2,8 +2,7 @@
 // callers (API-103).
 import type { Json } from '../../../core/api/meta/object.ts';
 import { JsonSyntaxError, parseJson } from '../../../core/api/meta/parse-json.ts';
-import { statusError } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
+import { statusError, type StatusError } from '../../../core/api/meta/status-error.ts';
 import type { ApiRequest } from '../api-request.ts';
 import { BodySyntaxError, type KindName } from './body-error.ts';
 

@@ -1,25 +1,27 @@
 // Request bodies: from bytes to objects of the resource's type, and the checks against the path.
-import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import { isCustom } from '../../../core/api/resource-definition.ts';
-import type { CustomResource } from '../../../core/api/resource-definition.ts';
 import { decodeCustom } from '../../../core/api/apiextensions/decode-custom.ts';
-import { DecodeError, pathText } from '../../../core/api/meta/decode-context.ts';
-import type { DecodeStyle } from '../../../core/api/meta/decode-context.ts';
+import { DecodeError, pathText, type DecodeStyle } from '../../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
-import { isJsonObject, stringField } from '../../../core/api/meta/object.ts';
-import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
+import {
+  isJsonObject,
+  stringField,
+  type Json,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { FIELD_WARNINGS_MAX, membersIfDuplicate } from '../../../core/api/meta/parse-json.ts';
 import { jsonKind } from '../../../core/api/meta/patch/patch-error.ts';
-import { badRequest } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
-import { groupVersion } from '../../../core/api/resource-definition.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { badRequest, type StatusError } from '../../../core/api/meta/status-error.ts';
+import {
+  groupVersion,
+  isCustom,
+  type CustomResource,
+  type ResourceDefinition,
+} from '../../../core/api/resource-definition.ts';
 import type { ApiRequest } from '../api-request.ts';
 import { builtinTable } from '../registry/resource-table.ts';
-import { BodyContentError, BodySyntaxError } from './body-error.ts';
-import { customProtobufError, parseBody, PROTOBUF } from './body-text.ts';
-import type { KindName } from './body-error.ts';
-import type { ParsedBody } from './body-text.ts';
+import { BodyContentError, BodySyntaxError, type KindName } from './body-error.ts';
+import { customProtobufError, parseBody, PROTOBUF, type ParsedBody } from './body-text.ts';
 import { keepEmptyManagedFields } from './field-tracking.ts';
 import type { ResourceRequest } from './handler-context.ts';
 import type { FieldValidation } from './write-options.ts';

@@ -1,8 +1,7 @@
 // Continue tokens, which record where the next page of a list starts. They are opaque to clients
 // (API-515).
 import { posix } from 'node:path';
-import { isJsonObject } from '../../../core/api/meta/object.ts';
-import type { Json, JsonObject } from '../../../core/api/meta/object.ts';
+import { isJsonObject, type Json, type JsonObject } from '../../../core/api/meta/object.ts';
 import { JsonSyntaxError, parseJson } from '../../../core/api/meta/parse-json.ts';
 import { jsonKind } from '../../../core/api/meta/patch/patch-error.ts';
 import { badRequest, statusError, StatusError } from '../../../core/api/meta/status-error.ts';

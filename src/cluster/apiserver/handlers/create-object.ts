@@ -1,22 +1,25 @@
 // Admits, validates and stores a decoded new object, for POST and for a PUT that creates.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { invalid, statusError } from '../../../core/api/meta/status-error.ts';
-import type { StatusCause, StatusError } from '../../../core/api/meta/status-error.ts';
+import {
+  invalid,
+  statusError,
+  type StatusCause,
+  type StatusError,
+} from '../../../core/api/meta/status-error.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { nameSuffix } from '../../../core/base/random.ts';
+import { admissionRequest } from '../admission/admission-request.ts';
+import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
+import type { StoredObject } from '../api-request.ts';
 import { requestAttributes } from '../authorization/attributes.ts';
 import { requireAllowed } from '../authorization/authorizer.ts';
-import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
-import { admissionRequest } from '../admission/admission-request.ts';
-import type { StoredObject } from '../api-request.ts';
 import { objectKey } from '../registry/object-keys.ts';
 import { createObject, type ObjectTarget } from '../registry/object-store.ts';
+import { behaviourOf } from '../served-kinds.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { trackFields } from './field-tracking.ts';
-import { ruleContextAt } from './handler-context.ts';
-import type { HandlerContext, ResourceRequest } from './handler-context.ts';
+import { ruleContextAt, type HandlerContext, type ResourceRequest } from './handler-context.ts';
 import { missingControllerWarnings } from './unattended-kinds.ts';
-import { behaviourOf } from '../served-kinds.ts';
 
 /** API-405: base and suffix together are at most 63 characters. */
 const GENERATED_BASE_MAX = 58;

@@ -1,12 +1,11 @@
 // POST to a collection (API-301 … API-307).
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
-import { withEmptyValuesInErrors } from './empty-values-in-errors.ts';
 import { decodeBody, ensureNamespaceMatchesPath } from './body.ts';
 import { createDecodedObject } from './create-object.ts';
+import { withEmptyValuesInErrors } from './empty-values-in-errors.ts';
 import { objectResponse } from './get.ts';
-import { ruleContextAt } from './handler-context.ts';
-import type { HandlerContext, ResourceRequest } from './handler-context.ts';
+import { ruleContextAt, type HandlerContext, type ResourceRequest } from './handler-context.ts';
 import { withWarningsOnError } from './warned.ts';
 import { parseWriteOptions } from './write-options.ts';
 

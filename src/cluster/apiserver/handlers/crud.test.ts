@@ -1,7 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ConfigMap, Status } from '../../../core/api/generated/types.ts';
-import { createTestApi } from '../testing/test-api.ts';
-import type { TestApi } from '../testing/test-api.ts';
+import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const CMS = '/api/v1/namespaces/default/configmaps';
 let api: TestApi;

@@ -2,19 +2,25 @@
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { sleep } from '../../../core/base/clock.ts';
-import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
+import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
 import { thenMaybeAsync } from '../admission/maybe-async.ts';
 import type { StoredObject } from '../api-request.ts';
-import { changeObject } from '../registry/object-store.ts';
-import type { ObjectChange, ChangeResult, ObjectTarget } from '../registry/object-store.ts';
-import { checkDeletePreconditions } from './delete-options.ts';
-import type { DeleteOptions, Preconditions } from './delete-options.ts';
-import { planDeletion } from './deletion.ts';
-import type { DeletionTraits } from './deletion.ts';
+import {
+  changeObject,
+  type ChangeResult,
+  type ObjectChange,
+  type ObjectTarget,
+} from '../registry/object-store.ts';
+import { behaviourOf } from '../served-kinds.ts';
+import {
+  checkDeletePreconditions,
+  type DeleteOptions,
+  type Preconditions,
+} from './delete-options.ts';
+import { planDeletion, type DeletionTraits } from './deletion.ts';
 import { targetOf } from './get.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
-import { behaviourOf } from '../served-kinds.ts';
 
 export interface DeletionResult {
   /** The object's last state, or its terminating state. */

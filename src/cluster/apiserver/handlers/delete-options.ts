@@ -1,23 +1,26 @@
 // DeleteOptions from the body or the query (API-901), checked.
-import { integerOf, jsonText } from '../../../core/api/meta/exact-json.ts';
-import { fieldPath, invalidValue, notSupported } from '../../../core/api/meta/field-errors.ts';
-import { isJsonObject, isNumber, stringOrUndefined } from '../../../core/api/meta/object.ts';
-import type { Json, JsonObject } from '../../../core/api/meta/object.ts';
 import { DecodeError } from '../../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
+import { integerOf, jsonText } from '../../../core/api/meta/exact-json.ts';
+import { fieldPath, invalidValue, notSupported } from '../../../core/api/meta/field-errors.ts';
+import {
+  isJsonObject,
+  isNumber,
+  stringOrUndefined,
+  type Json,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { badRequest, conflict, type StatusCause } from '../../../core/api/meta/status-error.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
-import { groupVersion } from '../../../core/api/resource-definition.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { namespaces } from '../../../core/api/resources.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { badRequest, conflict } from '../../../core/api/meta/status-error.ts';
-import type { StatusCause } from '../../../core/api/meta/status-error.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ApiRequest } from '../api-request.ts';
+import { isQueryParameterTrue } from '../request-info.ts';
 import { BodyContentError, BodySyntaxError } from './body-error.ts';
 import { parseBody } from './body-text.ts';
 import { typeMetaError, notAnObjectError, notRegisteredMessage } from './body.ts';
 import { parseInteger } from './list-options.ts';
-import { isQueryParameterTrue } from '../request-info.ts';
 import { checkDryRun, invalidOptions } from './write-options.ts';
 
 export type PropagationPolicy = 'Foreground' | 'Background' | 'Orphan';

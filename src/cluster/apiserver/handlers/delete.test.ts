@@ -8,8 +8,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import type { KubernetesList } from '../../../core/api/meta/object.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { createTestApi } from '../testing/test-api.ts';
-import type { TestApi } from '../testing/test-api.ts';
+import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const CMS = '/api/v1/namespaces/default/configmaps';
 const PODS = '/api/v1/namespaces/default/pods';

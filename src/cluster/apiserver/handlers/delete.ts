@@ -1,15 +1,19 @@
 // DELETE of an object and of a collection, and the form of their replies (API-905, API-910).
-import type { ListResponse, ObjectResponse, StoredObject } from '../api-request.ts';
-import { asSynthesizedObject } from '../api-request.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { forbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { methodNotAllowed } from '../request-info.ts';
+import {
+  asSynthesizedObject,
+  type ListResponse,
+  type ObjectResponse,
+  type StoredObject,
+} from '../api-request.ts';
 import { deprecationOf } from '../deprecation.ts';
+import { methodNotAllowed } from '../request-info.ts';
+import { behaviourOf } from '../served-kinds.ts';
 import { deleteObject, deletionWarnings } from './delete-object.ts';
 import { readDeleteOptions } from './delete-options.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
-import { behaviourOf } from '../served-kinds.ts';
 import { handleList } from './list.ts';
 import { withWarningsOnError } from './warned.ts';
 

@@ -1,7 +1,7 @@
 // Plans the next step of a deletion (API-901 … API-909, SS-601 … SS-614): remove the object now, or
 // keep it for its grace period and finalizers.
-import { secondsToMs } from '../../../core/api/meta/duration.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
+import { secondsToMs } from '../../../core/api/meta/duration.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import type { DeleteOptions } from './delete-options.ts';

@@ -1,8 +1,12 @@
 // Go's errors distinguish an empty list or map from an absent one. Our decoding drops empty ones,
 // so the distinction is restored from the request body.
 import { isJsonObject, type Json } from '../../../core/api/meta/object.ts';
-import { invalid, isInvalid, StatusError } from '../../../core/api/meta/status-error.ts';
-import type { StatusCause } from '../../../core/api/meta/status-error.ts';
+import {
+  invalid,
+  isInvalid,
+  StatusError,
+  type StatusCause,
+} from '../../../core/api/meta/status-error.ts';
 
 const SHOWN_NULL = /^((?:Invalid|Unsupported) value: )null(?=:)/;
 

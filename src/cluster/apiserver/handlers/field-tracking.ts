@@ -1,24 +1,27 @@
 // Who owns which fields: metadata.managedFields of every object that is created, updated or patched
 // (API-406, API-641 … API-653). The rules are in api/meta/apply; this binds them to requests.
 import type { CustomKind } from '../../../core/api/apiextensions/custom-resource.ts';
-import { storedVersionConversion } from '../../../core/api/other-forms.ts';
 import { builtinSchema, emptyObject } from '../../../core/api/meta/apply/builtin-schema.ts';
 import {
   managedFieldsAfterUpdate,
   sameManagedFields,
+  type FieldManagement,
 } from '../../../core/api/meta/apply/field-manager.ts';
-import type { FieldManagement } from '../../../core/api/meta/apply/field-manager.ts';
 import { resetFilter } from '../../../core/api/meta/apply/reset-fields.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
-import { copyJson, isJsonObject } from '../../../core/api/meta/object.ts';
-import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
-import { formatTime } from '../../../core/base/pure/time.ts';
-import { groupVersion } from '../../../core/api/resource-definition.ts';
+import {
+  copyJson,
+  isJsonObject,
+  type Json,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { storedVersionConversion } from '../../../core/api/other-forms.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
 import type { ApiRequest } from '../api-request.ts';
-import { firstSegment } from '../request-info.ts';
 import { assertStorableSize } from '../registry/stored-view.ts';
+import { firstSegment } from '../request-info.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { FIELD_MANAGER_BYTES_MAX, isPrintable } from './write-options.ts';
 

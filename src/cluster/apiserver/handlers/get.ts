@@ -2,8 +2,7 @@
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { badRequest, statusError } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse, StoredObject } from '../api-request.ts';
-import { requireObject } from '../registry/object-store.ts';
-import type { ObjectTarget } from '../registry/object-store.ts';
+import { requireObject, type ObjectTarget } from '../registry/object-store.ts';
 import { isQueryParameterTrue } from '../request-info.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import {

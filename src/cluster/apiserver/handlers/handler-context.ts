@@ -5,22 +5,22 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import type { KindRules, RuleContext } from '../../../core/api/kind-rules.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Random } from '../../../core/base/random.ts';
 import type { Store } from '../../storage/store.ts';
-import type { ApiRequest, ApiResponse } from '../api-request.ts';
-import type { TokenReviewer } from '../identity/authentication.ts';
 import type { AdmissionSettings } from '../admission/admission-settings.ts';
+import type { ApiRequest, ApiResponse } from '../api-request.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
+import type { CustomResources } from '../custom-resources/custom-registry.ts';
 import type { NodeDialer } from '../dialers.ts';
+import type { TokenReviewer } from '../identity/authentication.ts';
+import type { ServiceAccountTokenIssuer } from '../identity/service-account-tokens.ts';
 import type { ContinueTokenExpiry } from '../registry/expire-continue-tokens.ts';
 import type { ServiceAllocator } from '../registry/service-allocator.ts';
 import type { RequestInfo } from '../request-info.ts';
-import type { CustomResources } from '../custom-resources/custom-registry.ts';
 import type { WebhookClient } from '../webhooks/webhook-client.ts';
-import type { ServiceAccountTokenIssuer } from '../identity/service-account-tokens.ts';
 
 /** The part of the issuer that makes tokens (API-707). */
 export type TokenIssuer = Pick<ServiceAccountTokenIssuer, 'audiences' | 'issue'>;

@@ -1,8 +1,12 @@
 // The query parameters of lists and watches, checked as upstream does (API-501 … API-504).
 import { fieldPath, forbidden, notSupported } from '../../../core/api/meta/field-errors.ts';
 import { goQuote } from '../../../core/api/meta/go-quote.ts';
-import { badRequest, statusError } from '../../../core/api/meta/status-error.ts';
-import type { StatusCause, StatusError } from '../../../core/api/meta/status-error.ts';
+import {
+  badRequest,
+  statusError,
+  type StatusCause,
+  type StatusError,
+} from '../../../core/api/meta/status-error.ts';
 import { isQueryParameterTrue } from '../request-info.ts';
 import { invalidOptions } from './write-options.ts';
 

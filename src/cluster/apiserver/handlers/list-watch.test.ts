@@ -3,8 +3,7 @@ import type { ConfigMap } from '../../../core/api/generated/types.ts';
 import type { KubernetesList } from '../../../core/api/meta/object.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
 import { expireContinueTokens } from '../registry/expire-continue-tokens.ts';
-import { createTestApi } from '../testing/test-api.ts';
-import type { TestApi } from '../testing/test-api.ts';
+import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const CMS = '/api/v1/namespaces/default/configmaps';
 let api: TestApi;

@@ -1,21 +1,29 @@
 // GET of a collection (API-501 … API-504, API-515 … API-518).
 import { badRequest, statusError } from '../../../core/api/meta/status-error.ts';
-import { RevisionCompactedError, RevisionFutureError } from '../../storage/store.ts';
-import type { ListResult, Store, StoredEntry } from '../../storage/store.ts';
+import {
+  RevisionCompactedError,
+  RevisionFutureError,
+  type ListResult,
+  type Store,
+  type StoredEntry,
+} from '../../storage/store.ts';
 import type { ListResponse } from '../api-request.ts';
 import { storedObjectOf } from '../registry/stored-view.ts';
-import { decodeContinue, encodeContinue, expiredContinueTokenError } from './continue-token.ts';
-import type { ContinuePosition } from './continue-token.ts';
+import {
+  decodeContinue,
+  encodeContinue,
+  expiredContinueTokenError,
+  type ContinuePosition,
+} from './continue-token.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import {
   invalidResourceVersionMessage,
   parseListOptions,
   parseResourceVersion,
   tooLargeResourceVersion,
+  type ListOptions,
 } from './list-options.ts';
-import type { ListOptions } from './list-options.ts';
-import { parseSelection } from './selection.ts';
-import type { ParsedListSelection } from './selection.ts';
+import { parseSelection, type ParsedListSelection } from './selection.ts';
 
 /** How many entries are read at a time when a selector filters them. */
 const CHUNK = 500;

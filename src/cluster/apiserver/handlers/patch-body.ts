@@ -1,35 +1,40 @@
 // Applies the three types of patches to an object, and decodes the result (API-601 … API-607).
+import { DecodeError, type DecodeStyle } from '../../../core/api/meta/decode-context.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import { DecodeError } from '../../../core/api/meta/decode-context.ts';
-import type { DecodeStyle } from '../../../core/api/meta/decode-context.ts';
 import { fieldPath, invalidValue } from '../../../core/api/meta/field-errors.ts';
-import { isJsonObject } from '../../../core/api/meta/object.ts';
-import type { Json, JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { applyJsonPatch } from '../../../core/api/meta/patch/json-patch.ts';
 import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import { goText, jsonKind, malformedPatch } from '../../../core/api/meta/patch/patch-error.ts';
 import { applyStrategicMerge } from '../../../core/api/meta/patch/strategic-merge.ts';
-import { badRequest, internalError, statusError } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
+import {
+  badRequest,
+  internalError,
+  statusError,
+  type StatusError,
+} from '../../../core/api/meta/status-error.ts';
 import { builtinTypes } from '../../../core/api/meta/type-model.ts';
-import { groupVersion } from '../../../core/api/resource-definition.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import type { ApiRequest } from '../api-request.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { assertDefined } from '../../../core/base/pure/assert.ts';
+import type { ApiRequest } from '../api-request.ts';
 import { APPLY_TYPE } from './apply-patch.ts';
-import { BodySyntaxError } from './body-error.ts';
-import { parseJsonBody, unsupportedBody } from './body-text.ts';
-import type { KindName } from './body-error.ts';
-import type { ParsedBody } from './body-text.ts';
+import { BodySyntaxError, type KindName } from './body-error.ts';
+import { parseJsonBody, unsupportedBody, type ParsedBody } from './body-text.ts';
 import {
   decodeResourceObject,
   duplicateFields,
-  typeMetaError,
-  typeMetaOf,
   notAnObjectMessage,
   redactIfSensitive,
+  typeMetaError,
+  typeMetaOf,
+  type DecodedObject,
+  type DecodedResourceObject,
 } from './body.ts';
-import type { DecodedObject, DecodedResourceObject } from './body.ts';
 import { keepEmptyManagedFields } from './field-tracking.ts';
 import type { FieldValidation } from './write-options.ts';
 

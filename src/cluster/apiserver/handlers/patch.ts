@@ -1,19 +1,17 @@
 // PATCH of an object or its status (API-601 … API-607).
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ObjectResponse } from '../api-request.ts';
+import { requireObject } from '../registry/object-store.ts';
 import { methodNotAllowed } from '../request-info.ts';
 import { APPLY_TYPE } from './apply-patch.ts';
 import { applyWithStrategy } from './apply.ts';
 import { assertNameMatchesPath, ensureNamespaceMatchesPath } from './body.ts';
 import { objectResponse, targetOf } from './get.ts';
-import { ruleContextAt } from './handler-context.ts';
-import type { HandlerContext, ResourceRequest } from './handler-context.ts';
+import { ruleContextAt, type HandlerContext, type ResourceRequest } from './handler-context.ts';
 import { readPatch, requirePatchType } from './patch-body.ts';
-import { updateStrategyForRequest, updateObject } from './update-object.ts';
-import type { UpdateStrategy } from './update-object.ts';
+import { updateObject, updateStrategyForRequest, type UpdateStrategy } from './update-object.ts';
 import { withWarningsOnError } from './warned.ts';
 import { parseWriteOptions } from './write-options.ts';
-import { requireObject } from '../registry/object-store.ts';
 
 export function handlePatch(
   context: HandlerContext,

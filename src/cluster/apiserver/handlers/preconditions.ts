@@ -1,7 +1,6 @@
 // Preconditions of writes: the uid and the version that a client says the object has.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { conflict } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
+import { conflict, type StatusError } from '../../../core/api/meta/status-error.ts';
 import { displayKey } from '../registry/object-keys.ts';
 import type { ObjectTarget } from '../registry/object-store.ts';
 

@@ -1,8 +1,8 @@
 // Decodes protobuf bodies of built-in types to JSON (API-1205). Loaded on first use.
-import { ProtobufError } from '../../../core/api/meta/protobuf/wire-reader.ts';
+import type { JsonObject } from '../../../core/api/meta/object.ts';
 import { openEnvelope } from '../../../core/api/meta/protobuf/envelope.ts';
 import { readMessage } from '../../../core/api/meta/protobuf/read-message.ts';
-import type { JsonObject } from '../../../core/api/meta/object.ts';
+import { ProtobufError } from '../../../core/api/meta/protobuf/wire-reader.ts';
 import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import { builtinTable } from '../registry/resource-table.ts';
 import { BodyContentError, BodySyntaxError, type KindName } from './body-error.ts';

@@ -2,8 +2,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ConfigMap, Job, Pod, Scale, StatefulSet } from '../../../core/api/generated/types.ts';
 import { seededRandom } from '../../../core/base/random.ts';
-import { createTestApi } from '../testing/test-api.ts';
-import type { TestApi } from '../testing/test-api.ts';
+import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const PODS = '/api/v1/namespaces/default/pods';

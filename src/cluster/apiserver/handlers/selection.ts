@@ -1,16 +1,15 @@
 // Which objects of a collection a request asks for: label and field selectors, namespace, name.
-import { isCustom } from '../../../core/api/resource-definition.ts';
 import {
   checkFieldSelector,
   matchesFields,
   parseFieldSelector,
   requiredFieldValue,
+  type FieldSelector,
 } from '../../../core/api/meta/field-selector.ts';
-import type { FieldSelector } from '../../../core/api/meta/field-selector.ts';
 import { matches, parseLabelSelector, selectsEverything } from '../../../core/api/meta/labels.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
+import { isCustom } from '../../../core/api/resource-definition.ts';
 import { collectionPrefix, objectKey } from '../registry/object-keys.ts';
 import type { ResourceRequest } from './handler-context.ts';
 import type { ListOptions } from './list-options.ts';

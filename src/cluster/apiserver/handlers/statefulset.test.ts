@@ -3,8 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Scale, StatefulSet, Status } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { statefulSets } from '../../../core/api/resources.ts';
-import { createTestApi } from '../testing/test-api.ts';
-import type { TestApi } from '../testing/test-api.ts';
+import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const SETS = '/apis/apps/v1/namespaces/default/statefulsets';
 let api: TestApi;

@@ -1,5 +1,7 @@
 // Admits, validates and stores an update, for PUT, PATCH and the subresources.
+import { signingApprovalRules } from '../../../core/api/certificates/signing-request-rules.ts';
 import { copyFieldFromOld } from '../../../core/api/define-kind.ts';
+import type { KindRules, RuleContext } from '../../../core/api/kind-rules.ts';
 import { fieldPath, invalidValue } from '../../../core/api/meta/field-errors.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import {
@@ -7,26 +9,25 @@ import {
   invalid,
   OBJECT_MODIFIED,
   statusError,
+  type StatusCause,
 } from '../../../core/api/meta/status-error.ts';
-import type { StatusCause } from '../../../core/api/meta/status-error.ts';
-import { signingApprovalRules } from '../../../core/api/certificates/signing-request-rules.ts';
-import type { KindRules, RuleContext } from '../../../core/api/kind-rules.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import {
+  admissionRequest,
+  type AdmissionRequest,
+  type SubresourceView,
+} from '../admission/admission-request.ts';
 import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
-import { admissionRequest } from '../admission/admission-request.ts';
-import type { AdmissionRequest, SubresourceView } from '../admission/admission-request.ts';
 import { thenMaybeAsync } from '../admission/maybe-async.ts';
 import type { StoredObject } from '../api-request.ts';
-import { changeObject } from '../registry/object-store.ts';
-import type { ObjectChange } from '../registry/object-store.ts';
+import { changeObject, type ObjectChange } from '../registry/object-store.ts';
 import { withResourceVersion } from '../registry/stored-view.ts';
+import { behaviourOf } from '../served-kinds.ts';
 import { throwIfInvalid } from './create-object.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { keepManagedFieldsTimes, trackFields } from './field-tracking.ts';
 import { targetOf } from './get.ts';
-import { ruleContextAt } from './handler-context.ts';
-import type { HandlerContext, ResourceRequest } from './handler-context.ts';
-import { behaviourOf } from '../served-kinds.ts';
+import { ruleContextAt, type HandlerContext, type ResourceRequest } from './handler-context.ts';
 import { parseUintErrorText, parseResourceVersion } from './list-options.ts';
 import { checkUid } from './preconditions.ts';
 import { ingressUpdateWarnings } from './unattended-kinds.ts';

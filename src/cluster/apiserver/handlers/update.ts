@@ -2,17 +2,19 @@
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
-import { withEmptyValuesInErrors } from './empty-values-in-errors.ts';
-import { decodeBody, assertNameMatchesPath, ensureNamespaceMatchesPath } from './body.ts';
-import type { DecodedBody } from './body.ts';
+import {
+  assertNameMatchesPath,
+  decodeBody,
+  ensureNamespaceMatchesPath,
+  type DecodedBody,
+} from './body.ts';
 import { createDecodedObject } from './create-object.ts';
+import { withEmptyValuesInErrors } from './empty-values-in-errors.ts';
 import { workingCopy } from './field-tracking.ts';
 import { objectResponse, targetOf } from './get.ts';
-import { ruleContextAt } from './handler-context.ts';
-import type { HandlerContext, ResourceRequest } from './handler-context.ts';
+import { ruleContextAt, type HandlerContext, type ResourceRequest } from './handler-context.ts';
 import { checkUid } from './preconditions.ts';
-import { updateStrategyForRequest, updateObject } from './update-object.ts';
-import type { UpdateStrategy } from './update-object.ts';
+import { updateObject, updateStrategyForRequest, type UpdateStrategy } from './update-object.ts';
 import { withWarningsOnError } from './warned.ts';
 import { parseWriteOptions } from './write-options.ts';
 

@@ -1,23 +1,28 @@
 // Watches (API-505 … API-514): filters the store's events and converts them to API events.
 import type { Status } from '../../../core/api/generated/types.ts';
-import { zeroValuedFields } from '../../../core/api/meta/zero-object.ts';
 import { internalError, statusError } from '../../../core/api/meta/status-error.ts';
+import { zeroValuedFields } from '../../../core/api/meta/zero-object.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import { monotonicMs, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { RevisionCompactedError } from '../../storage/store.ts';
-import { INITIAL_EVENTS_END, asSynthesizedObject } from '../api-request.ts';
-import type { ApiWatchEvent, ApiWatchSink, OpenWatch, WatchResponse } from '../api-request.ts';
+import {
+  asSynthesizedObject,
+  INITIAL_EVENTS_END,
+  type ApiWatchEvent,
+  type ApiWatchSink,
+  type OpenWatch,
+  type WatchResponse,
+} from '../api-request.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import {
   invalidResourceVersionMessage,
   parseListOptions,
   parseResourceVersion,
   tooLargeResourceVersion,
+  type ListOptions,
 } from './list-options.ts';
-import type { ListOptions } from './list-options.ts';
-import { parseSelection } from './selection.ts';
-import type { ParsedListSelection } from './selection.ts';
+import { parseSelection, type ParsedListSelection } from './selection.ts';
 import { WatchFeed } from './watch-feed.ts';
 
 /** Time between bookmarks (API-509). */

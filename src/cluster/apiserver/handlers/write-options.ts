@@ -8,8 +8,7 @@ import {
   required,
   tooLong,
 } from '../../../core/api/meta/field-errors.ts';
-import { invalid } from '../../../core/api/meta/status-error.ts';
-import type { StatusCause } from '../../../core/api/meta/status-error.ts';
+import { invalid, type StatusCause } from '../../../core/api/meta/status-error.ts';
 
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict';
 /** ApplyOptions are the PatchOptions of an apply. */

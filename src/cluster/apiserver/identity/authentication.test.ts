@@ -2,6 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
+import {
+  issueClient,
+  makeAuthority,
+  type KeyedCertificate,
+} from '../../../core/pki/certificate-authority.ts';
 import type { UserInfo } from '../api-request.ts';
 import {
   ANONYMOUS,
@@ -9,8 +14,6 @@ import {
   createTokenReviewer,
   type Credentials,
 } from './authentication.ts';
-import { issueClient, makeAuthority } from '../../../core/pki/certificate-authority.ts';
-import type { KeyedCertificate } from '../../../core/pki/certificate-authority.ts';
 
 const root: UserInfo = { name: 'root', uid: '', groups: ['system:masters'] };
 const robot: UserInfo = { name: 'robot', uid: 'u1', groups: ['robots'] };

@@ -2,6 +2,7 @@
 import { createPrivateKey } from 'node:crypto';
 import { parseCertificateRequest } from '../../../core/api/certificates/certificate-request.ts';
 import type { Clock } from '../../../core/base/clock.ts';
+import { readAuthority, type KeyedCertificate } from '../../../core/pki/certificate-authority.ts';
 import {
   alternativeNames,
   authorityExtension,
@@ -9,8 +10,6 @@ import {
   buildCertificate,
   usageExtensions,
 } from '../../../core/pki/certificate-builder.ts';
-import { readAuthority } from '../../../core/pki/certificate-authority.ts';
-import type { KeyedCertificate } from '../../../core/pki/certificate-authority.ts';
 
 export interface SigningRequest {
   /** `spec.request`: base64 of the PEM of a PKCS #10 request. */

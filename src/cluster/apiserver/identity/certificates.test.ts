@@ -2,17 +2,17 @@ import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:cry
 import { isIP } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
+import { seededRandom } from '../../../core/base/random.ts';
 import {
   authorityExtension,
   buildCertificate,
   subjectName,
   usageExtensions,
 } from '../../../core/pki/certificate-builder.ts';
+import { memoryFiles } from '../testing/test-https-server.ts';
 import { ensureCertificates, SERVER_NAMES } from './certificates.ts';
 import { kubeconfigText } from './kubeconfig-file.ts';
-import { seededRandom } from '../../../core/base/random.ts';
 import { createServiceAccountTokenIssuer, serviceAccountUser } from './service-account-tokens.ts';
-import { memoryFiles } from '../testing/test-https-server.ts';
 
 const DAY_MS = 86_400_000;
 

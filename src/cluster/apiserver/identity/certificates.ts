@@ -3,7 +3,6 @@
 import { createPrivateKey, generateKeyPairSync, randomBytes, X509Certificate } from 'node:crypto';
 import { parseIp } from '../../../core/api/meta/ip-address.ts';
 import type { Clock } from '../../../core/base/clock.ts';
-import { MASTERS_GROUP } from '../api-request.ts';
 import {
   EARLIEST_NOW_MS,
   issueClient,
@@ -12,6 +11,7 @@ import {
   makeAuthority,
   type KeyedCertificate,
 } from '../../../core/pki/certificate-authority.ts';
+import { MASTERS_GROUP } from '../api-request.ts';
 
 /**
  * Storage for the certificate files, which the composition root provides. File names contain no

@@ -3,8 +3,8 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { StatusError } from '../../../core/api/meta/status-error.ts';
 import type { UserInfo } from '../api-request.ts';
 import { createAuthorizer } from '../authorization/authorizer.ts';
-import { resolveImpersonatedUser } from './impersonation.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
+import { resolveImpersonatedUser } from './impersonation.ts';
 
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const root: UserInfo = { name: 'root', uid: '', groups: ['system:masters'] };

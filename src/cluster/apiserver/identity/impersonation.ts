@@ -7,6 +7,12 @@ import { validateDns1123Subdomain } from '../../../core/api/meta/names.ts';
 import { badRequest, isForbidden } from '../../../core/api/meta/status-error.ts';
 import { MASTERS_GROUP, type UserInfo } from '../api-request.ts';
 import {
+  forbiddenError,
+  type Attributes,
+  type ResourceAttributes,
+} from '../authorization/attributes.ts';
+import { requireAllowed, type Authorizer } from '../authorization/authorizer.ts';
+import {
   ANONYMOUS,
   AUTHENTICATED_GROUP,
   extraOfHeaders,
@@ -14,12 +20,6 @@ import {
   serviceAccountGroups,
   withGroup,
 } from './authentication.ts';
-import {
-  forbiddenError,
-  type Attributes,
-  type ResourceAttributes,
-} from '../authorization/attributes.ts';
-import { requireAllowed, type Authorizer } from '../authorization/authorizer.ts';
 
 interface Wanted {
   readonly name: string;

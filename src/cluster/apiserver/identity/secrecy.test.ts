@@ -4,8 +4,8 @@ import { request } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Logger } from '../../../core/base/logger.ts';
 import { readAuditPolicy } from '../audit/audit-policy.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 
 /** Long enough that no part of it is found by chance, short enough for the start of a text. */
 const MARK = 'geheim7';

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../core/base/random.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { seededRandom } from '../../../core/base/random.ts';
+import { createTestApi } from '../testing/test-api.ts';
+import { memoryFiles } from '../testing/test-https-server.ts';
 import { ensureCertificates } from './certificates.ts';
 import { createServiceAccountReviewer } from './service-account-review.ts';
 import { createServiceAccountTokenIssuer } from './service-account-tokens.ts';
-import { memoryFiles } from '../testing/test-https-server.ts';
-import { createTestApi } from '../testing/test-api.ts';
 
 const accounts = '/api/v1/namespaces/default/serviceaccounts';
 const invalidated = { error: 'service account token has been invalidated' };

@@ -4,12 +4,12 @@
 import type { Secret } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { notFound } from '../../../core/api/meta/status-error.ts';
-import { nodes, pods, secrets, serviceAccounts } from '../../../core/api/resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { nodes, pods, secrets, serviceAccounts } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Store } from '../../storage/store.ts';
-import type { TokenReviewer } from './authentication.ts';
 import { getObject } from '../registry/object-store.ts';
+import type { TokenReviewer } from './authentication.ts';
 import {
   serviceAccountUser,
   type BoundObject,

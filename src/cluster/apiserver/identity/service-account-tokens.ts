@@ -1,9 +1,16 @@
 // Signs and verifies the tokens of service accounts: JWTs with the kubernetes.io claims (API-1102).
-import { createHash, createPrivateKey, createPublicKey, hash, sign, verify } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  hash,
+  sign,
+  verify,
+  type KeyObject,
+} from 'node:crypto';
+import { quotedList } from '../../../core/api/rbac/policy-rule.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
-import { quotedList } from '../../../core/api/rbac/policy-rule.ts';
 import type { UserInfo } from '../api-request.ts';
 import { CREDENTIAL_ID, serviceAccountGroups } from './authentication.ts';
 

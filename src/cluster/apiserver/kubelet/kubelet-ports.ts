@@ -1,11 +1,11 @@
 // Listens on each node's kubelet port, for monitoring. The server is loaded on first connection.
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import type { HttpsServer } from '../https-server.ts';
-import type { KubeletServerOptions } from './kubelet-server.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { KUBELET_PORT } from '../../../core/base/node-connection.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
+import type { HttpsServer } from '../https-server.ts';
+import type { KubeletServerOptions } from './kubelet-server.ts';
 
 export interface KubeletPortsOptions extends Omit<KubeletServerOptions, 'node'> {
   /** False while a node is cut off or has no power. */

@@ -1,6 +1,5 @@
 // The kubelet's summary: metrics of the node, of its pods and containers, and of their disks.
 import type { Node, ObjectMeta, Pod } from '../../../core/api/generated/types.ts';
-import { formatTime } from '../../../core/base/pure/time.ts';
 import type {
   NodeConnection,
   PodStorage,
@@ -9,6 +8,7 @@ import type {
   Usage,
   VolumeUsage,
 } from '../../../core/base/node-connection.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
 
 interface Disk {
   readonly time: string;

@@ -1,9 +1,9 @@
 // OpenAPI schemas of custom resources: the CRD's schema plus object metadata (API-1011).
-import type { Schema as StructuralSchema } from '../../../core/api/apiextensions/structural-schema.ts';
 import {
+  additionalSchema,
   isEmbedded,
   itemsOf,
-  additionalSchema,
+  type Schema as StructuralSchema,
 } from '../../../core/api/apiextensions/structural-schema.ts';
 import type { CustomResource } from '../../../core/api/resource-definition.ts';
 import type { TypeDocs } from '../type-docs.ts';

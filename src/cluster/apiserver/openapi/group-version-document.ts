@@ -1,10 +1,10 @@
 // The OpenAPI v3 document of one group version, derived from the table of resources (API-232).
+import { isCustom, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { ServedVersion } from '../discovery/group-versions.ts';
-import { isCustom } from '../../../core/api/resource-definition.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { loadTypeDocs, type TypeDocs } from '../type-docs.ts';
 import { customSchema, customSchemaName, selectableFieldsSchema } from './custom-schemas.ts';
 import { customListSchema, listSchema } from './list-schema.ts';
+import type { Schema } from './named-schemas.ts';
 import {
   listKindOf,
   listSchemaName,
@@ -12,7 +12,6 @@ import {
   resourcePaths,
   subresourceModels,
 } from './resource-paths.ts';
-import type { Schema } from './named-schemas.ts';
 import { typeSchemas } from './schemas.ts';
 
 /** The parts of a document that others build on. */

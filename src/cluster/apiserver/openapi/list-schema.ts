@@ -1,7 +1,7 @@
 // The schema of a list of objects, built-in or custom (API-1011).
 import type { TypeDocs } from '../type-docs.ts';
-import { schemaName } from './schema-names.ts';
 import { schemaReference, type Schema } from './named-schemas.ts';
+import { schemaName } from './schema-names.ts';
 
 const CONVENTIONS =
   'https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md';

@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import type { OutgoingHttpHeaders } from 'node:http';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import type { RemoteOpenApiUrls } from '../aggregation/remote-openapi.ts';
-import { servedGroups, type ServedVersion } from '../discovery/group-versions.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { RemoteOpenApiUrls } from '../aggregation/remote-openapi.ts';
+import { servedGroups, type ServedVersion } from '../discovery/group-versions.ts';
 import { parseAccept } from '../wire/negotiation.ts';
 
 export type OpenApiReply =

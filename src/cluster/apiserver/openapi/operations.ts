@@ -1,7 +1,6 @@
 // The operations of OpenAPI v3 paths. Their IDs are upstream's, because client generators derive
 // method names from them.
-import { isCustom } from '../../../core/api/resource-definition.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { isCustom, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { schemaReference, type Schema } from './named-schemas.ts';
 import {
   deleteCollectionParameters,

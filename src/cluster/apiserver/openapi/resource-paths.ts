@@ -1,7 +1,10 @@
 // The OpenAPI v3 paths of a resource (API-232). The deprecated `watch/` paths are served, but not
 // listed.
-import { isCustom } from '../../../core/api/resource-definition.ts';
-import { resourcePath, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import {
+  isCustom,
+  resourcePath,
+  type ResourceDefinition,
+} from '../../../core/api/resource-definition.ts';
 import { subresourceDefinition } from '../discovery/subresources.ts';
 import { customSchemaName } from './custom-schemas.ts';
 import { schemaReference, type Schema } from './named-schemas.ts';

@@ -1,9 +1,9 @@
 // A view of the store that converts objects between the stored group and version and the requested
 // one. Handlers see only the requested version.
 import { parseExact } from '../../../core/api/meta/exact-json.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { StoredVersionConversion } from '../../../core/api/stored-version-conversion.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ValueEncoder, Store, StoredEntry, StoreEvent } from '../../storage/store.ts';
 import { collectionPrefix } from './object-keys.ts';
 import { encodeObject, storedObjectOf } from './stored-view.ts';

@@ -4,8 +4,8 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
-import type { Random } from '../../../core/base/random.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Random } from '../../../core/base/random.ts';
 import type { Store } from '../../storage/store.ts';
 import { changeIfExists, createObject, getObject, type ObjectTarget } from './object-store.ts';
 

@@ -1,5 +1,8 @@
 // Reads, creates, updates (with retries on conflict) and deletes objects in the revisioned store.
 // This module handles keys, revisions and metadata.resourceVersion, but has no kind-specific rules.
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import { isTerminating, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import {
   alreadyExists,
   conflict,
@@ -7,23 +10,23 @@ import {
   notFound,
   OBJECT_MODIFIED,
 } from '../../../core/api/meta/status-error.ts';
-import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
-import { isTerminating } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { KeyNotFoundError, RevisionMismatchError } from '../../storage/store.ts';
-import type { Store, StoredEntry } from '../../storage/store.ts';
-import type { StoredObject } from '../api-request.ts';
-import { collectionPrefix, objectKey } from './object-keys.ts';
-import type { NamespacedName } from './object-keys.ts';
 import {
+  KeyNotFoundError,
+  RevisionMismatchError,
+  type Store,
+  type StoredEntry,
+} from '../../storage/store.ts';
+import type { StoredObject } from '../api-request.ts';
+import { collectionPrefix, objectKey, type NamespacedName } from './object-keys.ts';
+import {
+  dropDecodedObject,
   encodeObject,
   encodeStorable,
-  dropDecodedObject,
+  storedObjectOf,
   withResourceVersion,
+  writtenObjectOf,
 } from './stored-view.ts';
-import { storedObjectOf, writtenObjectOf } from './stored-view.ts';
 
 export interface ObjectTarget extends NamespacedName {
   readonly resource: ResourceDefinition;

@@ -3,10 +3,10 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
-import { createObject, listObjects } from './object-store.ts';
-import { relocateVolumes } from './relocate-volumes.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
 import type { Store } from '../../storage/store.ts';
+import { createObject, listObjects } from './object-store.ts';
+import { relocateVolumes } from './relocate-volumes.ts';
 
 let store: Store;
 beforeEach(async () => {

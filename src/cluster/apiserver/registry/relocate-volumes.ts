@@ -5,8 +5,8 @@ import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
 import { isLocallyProvisioned } from '../../../core/api/storage/volume-disk.ts';
-import { changeIfExists, listObjects } from './object-store.ts';
 import type { Store } from '../../storage/store.ts';
+import { changeIfExists, listObjects } from './object-store.ts';
 
 export interface RelocateVolumesOptions {
   readonly store: Store;

@@ -1,7 +1,6 @@
 // Which resources are served, by path parts.
-import { groupVersion } from '../../../core/api/resource-definition.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 
 export interface ResourceTable {
   /** The served resource, or undefined. */

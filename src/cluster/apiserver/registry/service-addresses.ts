@@ -1,9 +1,9 @@
 // Mirrors the cluster IPs of Services as IPAddress objects. The Services are the source of truth.
 import type { IPAddress, Service } from '../../../core/api/generated/types.ts';
 import { isIpv6 } from '../../../core/api/meta/ip-address.ts';
+import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
-import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { ipAddresses } from '../../../core/api/other-resources.ts';
 import { services } from '../../../core/api/resources.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';

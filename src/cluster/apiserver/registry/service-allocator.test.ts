@@ -2,8 +2,7 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Service } from '../../../core/api/generated/types.ts';
 import { ipv4Text, ipv4Number } from '../../../core/api/meta/ip-address.ts';
 import { seededRandom } from '../../../core/base/random.ts';
-import { createTestApi } from '../testing/test-api.ts';
-import type { TestApi } from '../testing/test-api.ts';
+import { createTestApi, type TestApi } from '../testing/test-api.ts';
 import { parseRange } from './ip-range.ts';
 
 const SERVICES = '/api/v1/namespaces/default/services';

@@ -1,19 +1,18 @@
 // Allocates cluster IPs and node ports. Used values are read from the stored Services; only those
 // of writes in progress are reserved separately, so that two writes cannot collide.
+import { validateAllocation } from '../../../core/api/core/service/service-address-validation.ts';
 import type { Service, ServiceSpec } from '../../../core/api/generated/types.ts';
 import { fieldPath, invalidValue } from '../../../core/api/meta/field-errors.ts';
 import { ipv4Text, ipv4Number } from '../../../core/api/meta/ip-address.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { internalError, invalid } from '../../../core/api/meta/status-error.ts';
-import { validateAllocation } from '../../../core/api/core/service/service-address-validation.ts';
 import { ipAddresses } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { services } from '../../../core/api/resources.ts';
 import type { Random } from '../../../core/base/random.ts';
 import type { Store } from '../../storage/store.ts';
 import type { RequestInfo } from '../request-info.ts';
-import { parseRange } from './ip-range.ts';
-import type { IpRange } from './ip-range.ts';
+import { parseRange, type IpRange } from './ip-range.ts';
 import { objectKey } from './object-keys.ts';
 import { portKey, createIpOrPortInUseCheck } from './service-values.ts';
 

@@ -1,7 +1,6 @@
 // Stored objects are encoded once, decoded once and shared by all readers.
 import { jsonText, parseFrozen } from '../../../core/api/meta/exact-json.ts';
-import { deepFreeze } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { deepFreeze, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { StoredEntry } from '../../storage/store.ts';
 import type { StoredObject } from '../api-request.ts';

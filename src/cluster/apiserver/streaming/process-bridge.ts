@@ -2,9 +2,9 @@
 import { PassThrough, type Readable, type Writable } from 'node:stream';
 import { finished, pipeline } from 'node:stream/promises';
 import type { Status } from '../../../core/api/generated/types.ts';
-import type { ProcessResponse } from '../api-request.ts';
 import { bulkTransfer } from '../../../core/base/bulk-transfer.ts';
 import type { RemoteProcess } from '../../../core/base/node-connection.ts';
+import type { ProcessResponse } from '../api-request.ts';
 import { exitStatus } from './process-status.ts';
 
 /** A client's side of exec or attach; absent streams weren't asked for. */

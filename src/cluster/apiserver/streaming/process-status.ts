@@ -1,7 +1,7 @@
 // The final Status of exec and attach, sent on the error channel (API-734).
 import type { Status } from '../../../core/api/generated/types.ts';
-import { errorMessage } from '../../../core/base/errors.ts';
 import { internalError, StatusError } from '../../../core/api/meta/status-error.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
 
 const SUCCESS = { metadata: {}, status: 'Success' };
 

@@ -2,9 +2,9 @@
 import { duplexPair, PassThrough, Writable, type Duplex } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { serveSpdyPortForward } from './port-forward.ts';
-import { spdyClient } from './testing/spdy-client.ts';
 import { openSpdyConnection, type SpdyStream } from './spdy-connection.ts';
 import { FLAG_FIN } from './spdy-frames.ts';
+import { spdyClient } from './testing/spdy-client.ts';
 
 it('API-751: a stream with a slow reader does not leak event listeners', async () => {
   const [near, far] = duplexPair();

@@ -1,7 +1,6 @@
 // The server's side of a SPDY/3.1 connection over any byte stream: a socket, or the messages of a
 // WebSocket. Clients open the streams; each is an ordinary duplex stream to the rest of the module.
 import { Duplex } from 'node:stream';
-import { createHeaderCodec, type HeaderCodec, type SpdyHeaders } from './spdy-headers.ts';
 import {
   controlFrame,
   dataFrame,
@@ -14,6 +13,7 @@ import {
   SYN_STREAM,
   type SpdyFrame,
 } from './spdy-frames.ts';
+import { createHeaderCodec, type HeaderCodec, type SpdyHeaders } from './spdy-headers.ts';
 
 /** Payload of one data frame at most, in bytes. */
 const DATA_BYTES_MAX = 32 * 1024;

@@ -1,11 +1,11 @@
 // exec and attach over SPDY/3.1, as kubectl up to 1.29 speaks (API-730): one stream per channel.
 import type { Duplex } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import type { Clock } from '../../../core/base/clock.ts';
 import type { Status } from '../../../core/api/generated/types.ts';
+import type { Clock } from '../../../core/base/clock.ts';
 import type { ProcessResponse } from '../api-request.ts';
-import type { ProcessChannels } from './process-bridge.ts';
 import { parseResize } from './channel-protocol.ts';
+import type { ProcessChannels } from './process-bridge.ts';
 import { errorChannelText } from './process-status.ts';
 import { openSpdyConnection, type SpdyConnection, type SpdyStream } from './spdy-connection.ts';
 

@@ -6,14 +6,14 @@ import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { PassThrough, type Duplex } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { pods } from '../../../core/api/resources.ts';
 import { notFound } from '../../../core/api/meta/status-error.ts';
+import { pods } from '../../../core/api/resources.ts';
 import type { ApiRequest, ApiResponse } from '../api-request.ts';
 import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
+import { FLAG_FIN } from './spdy-frames.ts';
+import { createHeaderCodec, encodeHeaderBlock } from './spdy-headers.ts';
 import { fakeProcess, type FakeProcess } from './testing/fake-process.ts';
 import { spdyClient } from './testing/spdy-client.ts';
-import { createHeaderCodec, encodeHeaderBlock } from './spdy-headers.ts';
-import { FLAG_FIN } from './spdy-frames.ts';
 
 let edge: TestHttpsServer;
 let echo: Server;

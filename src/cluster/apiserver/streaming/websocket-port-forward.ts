@@ -3,8 +3,8 @@
 import { Duplex } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import type { WebSocket } from 'ws';
-import { errorMessage } from '../../../core/base/errors.ts';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
 import type { PortForwardResponse } from '../api-request.ts';
 import { decodeMessage, encodeMessage, type ChannelProtocol } from './channel-protocol.ts';
 import { joinStreams } from './port-forward.ts';

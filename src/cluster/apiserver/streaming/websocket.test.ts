@@ -7,8 +7,8 @@ import { WebSocket } from 'ws';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { STDIN, UNNAMED_PROTOCOL } from './channel-protocol.ts';
 import { acceptSpdy, acceptWebSocket, type PendingUpgrade } from './connection.ts';
-import { fakeProcess } from './testing/fake-process.ts';
 import { bridgeProcess } from './process-bridge.ts';
+import { fakeProcess } from './testing/fake-process.ts';
 import { websocketChannels } from './websocket-process.ts';
 
 const HEADERS = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { zeroValuedFields } from '../../../core/api/meta/zero-object.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
 import { loadTables } from './table.ts';
-import { zeroValuedFields } from '../../../core/api/meta/zero-object.ts';
 
 async function columnDescription(resource: string, column: string): Promise<string | undefined> {
   const print = await loadTables();

@@ -1,8 +1,8 @@
 // The building blocks of column tables (API-801 … API-804).
 import type { LabelSelector } from '../../../core/api/generated/types.ts';
+import { age } from '../../../core/api/meta/duration.ts';
 import { formatSelector, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { age } from '../../../core/api/meta/duration.ts';
 
 export type Cell = string | number | bigint | boolean | null;
 

@@ -1,9 +1,9 @@
 // Tables of custom resources: the printer columns of the CRD (API-801), by JSON paths.
-import type { CustomResourceColumnDefinition } from '../../../core/api/generated/types.ts';
 import type { CustomKind } from '../../../core/api/apiextensions/custom-resource.ts';
+import { evaluateJsonPath } from '../../../core/api/apiextensions/json-path.ts';
+import type { CustomResourceColumnDefinition } from '../../../core/api/generated/types.ts';
 import { canonicalJson } from '../../../core/api/meta/canonical-json.ts';
 import { age } from '../../../core/api/meta/duration.ts';
-import { evaluateJsonPath } from '../../../core/api/apiextensions/json-path.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import {
   column,

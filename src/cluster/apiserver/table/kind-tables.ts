@@ -1,9 +1,9 @@
 // Which table shows which resource.
-import { storedVersionConversion } from '../../../core/api/other-forms.ts';
-import type { StoredVersionConversion } from '../../../core/api/stored-version-conversion.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { nodeMetrics, podMetrics } from '../../../core/api/metrics/metrics-resources.ts';
+import { storedVersionConversion } from '../../../core/api/other-forms.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { StoredVersionConversion } from '../../../core/api/stored-version-conversion.ts';
 import { servedKind } from '../served-kinds.ts';
 import { column, fieldDescription, nameColumn, type KindTable } from './column.ts';
 import { customScaleTable, customTable } from './custom-table.ts';

@@ -1,8 +1,8 @@
 // Tables for `kubectl get` (API-801): columns per kind, one row an object.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { INITIAL_EVENTS_END } from '../api-request.ts';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { INITIAL_EVENTS_END } from '../api-request.ts';
 import { partialMetadata } from '../partial-metadata.ts';
 import { fieldDocumentation, loadTypeDocs, type TypeDocs } from '../type-docs.ts';
 import type { Column, KindTable } from './column.ts';

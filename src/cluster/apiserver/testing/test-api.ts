@@ -1,17 +1,21 @@
 // The core of the API server on a memory store, as its tests use it: requests in, objects out.
+import type { Status } from '../../../core/api/generated/types.ts';
 import { jsonText, parseExact } from '../../../core/api/meta/exact-json.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { StatusError } from '../../../core/api/meta/status-error.ts';
-import type { Status } from '../../../core/api/generated/types.ts';
-import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
+import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { seededRandom } from '../../../core/base/random.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
 import type { Store } from '../../storage/store.ts';
-import { createApiHandler } from '../api-handler.ts';
-import type { ApiHandlerOptions } from '../api-handler.ts';
-import { MASTERS_GROUP } from '../api-request.ts';
-import type { ApiHandler, ApiResponse, ApiWatchEvent, UserInfo } from '../api-request.ts';
+import { createApiHandler, type ApiHandlerOptions } from '../api-handler.ts';
+import {
+  MASTERS_GROUP,
+  type ApiHandler,
+  type ApiResponse,
+  type ApiWatchEvent,
+  type UserInfo,
+} from '../api-request.ts';
 import { bootstrapObjects } from '../bootstrap.ts';
 
 export interface CallOptions {

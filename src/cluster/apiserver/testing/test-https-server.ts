@@ -1,17 +1,17 @@
 // A running API server edge over any handler, with fresh certificates, for tests of this module.
-import { silentLogger, type Logger } from '../../../core/base/logger.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { systemClock, type Clock } from '../../../core/base/clock.ts';
+import { silentLogger, type Logger } from '../../../core/base/logger.ts';
+import { seededRandom } from '../../../core/base/random.ts';
 import { MASTERS_GROUP, type ApiHandler } from '../api-request.ts';
 import type { AuditPolicy } from '../audit/audit-policy.ts';
+import { createAuthorizer } from '../authorization/authorizer.ts';
+import { bootstrapPolicy } from '../authorization/bootstrap-policy.ts';
 import {
   createAuthenticator,
   createTokenReviewer,
   type TokenReviewer,
 } from '../identity/authentication.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { seededRandom } from '../../../core/base/random.ts';
-import { createAuthorizer } from '../authorization/authorizer.ts';
-import { bootstrapPolicy } from '../authorization/bootstrap-policy.ts';
 import {
   ensureCertificates,
   type CertificateFiles,

@@ -1,7 +1,7 @@
 // An HTTPS webhook for tests, which answers reviews with a callback and records them.
+import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { IncomingMessage } from 'node:http';
 import { systemClock } from '../../../core/base/clock.ts';
 import { issueServer, makeAuthority } from '../../../core/pki/certificate-authority.ts';
 

@@ -1,20 +1,19 @@
 // POSTs reviews to webhooks over TLS. Errors use upstream's wording, because users search for it.
-import type { Agent } from 'node:https';
 import type { IncomingMessage } from 'node:http';
+import type { Agent } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import type { Clock } from '../../../core/base/clock.ts';
 import { parseJson } from '../../../core/api/meta/parse-json.ts';
+import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { https, tls } from '../../../core/base/late-builtins.ts';
+import { createTlsOptionsForCaBundle, type TlsOptionsForCaBundle } from '../identity/trust.ts';
+import type { ServiceEndpoint, ServiceNetwork } from '../service-endpoint.ts';
 import { connectionErrorText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
 import { waitForTlsHandshake } from '../wire/handshake.ts';
-import type { ServiceEndpoint, ServiceNetwork } from '../service-endpoint.ts';
-import { createTlsOptionsForCaBundle, type TlsOptionsForCaBundle } from '../identity/trust.ts';
-import { findEndpoint, urlText, webhookUrl } from './webhook-address.ts';
-import type { WebhookConfig } from './webhook-address.ts';
+import { findEndpoint, urlText, webhookUrl, type WebhookConfig } from './webhook-address.ts';
 
 export interface WebhookCall {
   readonly config: WebhookConfig;

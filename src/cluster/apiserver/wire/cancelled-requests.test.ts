@@ -1,7 +1,7 @@
 import { connect, constants, type ClientHttp2Stream } from 'node:http2';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { asSynthesizedObject, type ApiRequest, type ApiWatchSink } from '../api-request.ts';
 import { configMaps } from '../../../core/api/resources.ts';
+import { asSynthesizedObject, type ApiRequest, type ApiWatchSink } from '../api-request.ts';
 import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 
 const MAPS = '/api/v1/namespaces/ns/configmaps';

@@ -1,9 +1,9 @@
 // Encoding lists from stored bytes.
 import { expect, test } from 'vitest';
-import { configMaps } from '../../../core/api/resources.ts';
 import type { ConfigMap } from '../../../core/api/generated/types.ts';
-import { encodeList } from './list-encoding.ts';
+import { configMaps } from '../../../core/api/resources.ts';
 import { withResourceVersion } from '../registry/stored-view.ts';
+import { encodeList } from './list-encoding.ts';
 
 const metadata = { resourceVersion: '7' };
 const item = (name: string, text: string) => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
+import { encodeYaml, encodeYamlYielding } from '../../../core/archive/yaml-writer.ts';
 import { errorFormat, mediaType, negotiate, parseAccept } from './negotiation.ts';
 import { warningHeaders } from './reply.ts';
-import { encodeYaml, encodeYamlYielding } from '../../../core/archive/yaml-writer.ts';
 
 const TABLE = 'as=Table;v=v1;g=meta.k8s.io';
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';

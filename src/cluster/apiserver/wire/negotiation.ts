@@ -1,7 +1,6 @@
 // Content negotiation: which form of a reply the caller accepts (API-105) and which request bodies
 // the server reads (API-103).
-import { statusError } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
+import { statusError, type StatusError } from '../../../core/api/meta/status-error.ts';
 
 export type TransformKind = 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList';
 

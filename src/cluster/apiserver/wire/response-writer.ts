@@ -1,12 +1,11 @@
 // Turns the core's responses into bytes: objects, lists, watches and streams, in the form that was
 // negotiated (API-105), with warnings (API-114).
 import type { OutgoingHttpHeaders } from 'node:http';
-import { pipeline } from 'node:stream';
-import type { Writable } from 'node:stream';
+import { pipeline, type Writable } from 'node:stream';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import type { Clock } from '../../../core/base/clock.ts';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import type { Clock } from '../../../core/base/clock.ts';
 import type {
   ApiResponse,
   ListResponse,
@@ -15,14 +14,15 @@ import type {
   WatchResponse,
 } from '../api-request.ts';
 import { deprecationOf } from '../deprecation.ts';
-import { encodeList, listValue } from './list-encoding.ts';
-import type { Representation } from './negotiation.ts';
 import {
   objectNotListError,
   listNotObjectError,
   partialMetadata,
   partialMetadataList,
 } from '../partial-metadata.ts';
+import { loadTables, parseIncludeObject, type TableRequest } from '../table/table.ts';
+import { encodeList, listValue } from './list-encoding.ts';
+import type { Representation } from './negotiation.ts';
 import {
   hasClientDisconnected,
   send,
@@ -32,7 +32,6 @@ import {
   type Reply,
   type ReplyContext,
 } from './reply.ts';
-import { loadTables, parseIncludeObject, type TableRequest } from '../table/table.ts';
 import { encodePlain, writeWatch } from './watch-writer.ts';
 
 export interface ResponseContext extends ReplyContext {

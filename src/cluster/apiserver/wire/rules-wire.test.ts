@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import type { ConfigMap, Pod, Status } from '../../../core/api/generated/types.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 
 const NS = '/api/v1/namespaces/default';
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';

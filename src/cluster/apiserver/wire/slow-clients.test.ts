@@ -5,8 +5,8 @@ import { connect as connectTcp } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/test-https-server.ts';
 
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
 let api: TestApi;

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { configMaps } from '../../../core/api/resources.ts';
+import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { asSynthesizedObject, type ApiWatchSink } from '../api-request.ts';
 import type { Reply } from './reply.ts';
 import { writeWatch } from './watch-writer.ts';

@@ -2,8 +2,13 @@
 // caller reads.
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { Clock } from '../../../core/base/clock.ts';
-import type { ApiWatchEvent, ApiWatchSink, OpenWatch } from '../api-request.ts';
-import type { StoredObject, WatchResponse } from '../api-request.ts';
+import type {
+  ApiWatchEvent,
+  ApiWatchSink,
+  OpenWatch,
+  StoredObject,
+  WatchResponse,
+} from '../api-request.ts';
 import type { Reply } from './reply.ts';
 
 /** Backpressure starts when this many bytes are buffered for a client. */

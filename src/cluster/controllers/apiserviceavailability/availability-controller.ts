@@ -8,8 +8,8 @@ import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { apiServices } from '../../../core/api/other-resources.ts';
 import { endpointSlices, services } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import type { Runnable } from '../../../core/base/runnable.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
 import type {
   ControllerContext,
   ReconcileResult,

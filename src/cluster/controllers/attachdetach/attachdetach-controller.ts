@@ -1,6 +1,5 @@
 // Creates and deletes VolumeAttachments for the CSI volumes of scheduled pods. Each driver's
 // external attacher acts on them.
-import { monotonicMs } from '../../../core/base/clock.ts';
 import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   Node,
@@ -20,6 +19,7 @@ import {
   pods,
 } from '../../../core/api/resources.ts';
 import { attachmentIdentityOf } from '../../../core/api/storage/cloud-disk.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type {
   Controller,

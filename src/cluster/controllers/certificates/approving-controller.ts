@@ -1,13 +1,13 @@
 // Automatically approves authorized requests for kubelet client certificates.
-import type {
-  CertificateSigningRequest,
-  SubjectAccessReview,
-} from '../../../core/api/generated/types.ts';
 import { parseCertificateRequest } from '../../../core/api/certificates/certificate-request.ts';
 import {
   KUBELET_CLIENT_SIGNER,
   kubeletClientProblem,
 } from '../../../core/api/certificates/signers.ts';
+import type {
+  CertificateSigningRequest,
+  SubjectAccessReview,
+} from '../../../core/api/generated/types.ts';
 import { certificateSigningRequests } from '../../../core/api/other-resources.ts';
 import { subjectAccessReviews } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';

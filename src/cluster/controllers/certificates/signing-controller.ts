@@ -1,8 +1,8 @@
 // Signs approved requests for the signers of Kubernetes whose certificates the API server trusts;
 // other signers are ignored.
-import type { CertificateSigningRequest } from '../../../core/api/generated/types.ts';
 import { parseCertificateRequest } from '../../../core/api/certificates/certificate-request.ts';
 import { isApproved, isOwnSigner, signerProblem } from '../../../core/api/certificates/signers.ts';
+import type { CertificateSigningRequest } from '../../../core/api/generated/types.ts';
 import { certificateSigningRequests } from '../../../core/api/other-resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';

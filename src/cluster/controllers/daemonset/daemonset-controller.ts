@@ -1,11 +1,11 @@
 // The DaemonSet controller, which keeps one pod on each node that is eligible for a DaemonSet.
-import { monotonicMs } from '../../../core/base/clock.ts';
 import type { DaemonSet, Node, Pod } from '../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { isTerminating, keyOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { isNamespaceTerminating } from '../../../core/api/meta/status-error.ts';
 import { daemonSets } from '../../../core/api/other-resources.ts';
 import { controllerRevisions, nodes, pods } from '../../../core/api/resources.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { backoffMs } from '../../../core/base/pure/backoff.ts';
 import { inSequence, type Runnable } from '../../../core/base/runnable.ts';
 import type {
@@ -23,8 +23,8 @@ import {
   watchDependents,
   type Dependents,
 } from '../../../core/workload/dependents.ts';
-import { claimDependents } from '../../../core/workload/ownership.ts';
 import { OwnWrites } from '../../../core/workload/own-writes.ts';
+import { claimDependents } from '../../../core/workload/ownership.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { createPodControl, type PodControl } from '../../../core/workload/pod-control.ts';
 import { slowStart } from '../../../core/workload/slow-start.ts';

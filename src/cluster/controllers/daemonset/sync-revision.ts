@@ -8,8 +8,8 @@ import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
 import type { Dependents } from '../../../core/workload/dependents.ts';
-import { claimDependents } from '../../../core/workload/ownership.ts';
 import type { OwnWrites } from '../../../core/workload/own-writes.ts';
+import { claimDependents } from '../../../core/workload/ownership.ts';
 import { dataText } from '../../../core/workload/plan/revision-data.ts';
 import { findRevisions, outdatedRevisions, type DaemonRevisions } from './plan/daemon-revisions.ts';
 

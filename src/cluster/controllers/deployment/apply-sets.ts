@@ -11,10 +11,10 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { TransientError, type EventRecorder } from '../../../core/client/controller-context.ts';
 import type { OwnWrites } from '../../../core/workload/own-writes.ts';
-import { hasDeadline } from './plan/deployment-status.ts';
 import { withCondition } from './plan/deployment-conditions.ts';
-import { allSets, isOfTemplate, sizeOf } from './plan/replica-sets.ts';
+import { hasDeadline } from './plan/deployment-status.ts';
 import type { DeploymentPlan } from './plan/plan-deployment.ts';
+import { allSets, isOfTemplate, sizeOf } from './plan/replica-sets.ts';
 
 export interface ApplyContext {
   readonly client: Client;

@@ -27,8 +27,8 @@ import {
   watchDependents,
   type Dependents,
 } from '../../../core/workload/dependents.ts';
-import { claimDependents } from '../../../core/workload/ownership.ts';
 import { OwnWrites } from '../../../core/workload/own-writes.ts';
+import { claimDependents } from '../../../core/workload/ownership.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { applySets } from './apply-sets.ts';
 import { isRolling } from './plan/fenceposts.ts';

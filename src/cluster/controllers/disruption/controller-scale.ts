@@ -1,7 +1,12 @@
 // Sums the desired replicas of the pods' controllers, which a PDB's percentages refer to (SS-967).
 import type { Pod, Scale } from '../../../core/api/generated/types.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import {
   customResourceDefinitions,

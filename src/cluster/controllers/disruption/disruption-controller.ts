@@ -13,9 +13,9 @@ import type {
   ReconcileResult,
 } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { watchMapped, watchObjects } from '../../../core/client/watches.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import type { Lister } from '../../../core/client/informer.ts';
+import { watchMapped, watchObjects } from '../../../core/client/watches.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { createScaleReader, type PodsScale, type ScaleReader } from './controller-scale.ts';
 import { failedStatus, needsScale, planBudget, type BudgetStatus } from './plan/plan-budget.ts';

@@ -1,15 +1,15 @@
 // Resets the DisruptionTarget condition of a pod that was not deleted within two minutes.
-import type { Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { TERMINATION_BY_KUBELET } from '../../../core/api/core/node/node-shutdown.ts';
+import type { Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, keyOf, splitKey } from '../../../core/api/meta/object.ts';
 import { pods } from '../../../core/api/resources.ts';
-import type { Runnable } from '../../../core/base/runnable.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../core/base/pure/time.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { watchMapped } from '../../../core/client/watches.ts';
 import type { Informer } from '../../../core/client/informer.ts';
+import { watchMapped } from '../../../core/client/watches.ts';
 
 const TIMEOUT_MS = 120_000;
 

@@ -1,10 +1,10 @@
 // Services and the pods they select, from the informers: shared by both controllers of this folder.
-import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Pod, Service } from '../../../core/api/generated/types.ts';
 import { jsonEqual, semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
 import { keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { pods, services } from '../../../core/api/resources.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import type {
   Controller,
   ControllerContext,

@@ -1,6 +1,6 @@
 // Creates the PVCs of generic ephemeral volumes, which are owned by their pod.
-import type { PersistentVolumeClaim, Pod, Volume } from '../../../core/api/generated/types.ts';
 import { claimNameOf, foreignClaimFault } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod, Volume } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
   controllerReference,

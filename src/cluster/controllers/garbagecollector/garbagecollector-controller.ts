@@ -23,8 +23,8 @@ import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import type { Informer } from '../../../core/client/informer.ts';
 import { collectObject, waitsForCollector, type CollectContext } from './collect-object.ts';
 import { createLiveInformers, type LiveInformers } from './live-informers.ts';
-import { followRemoteTypes } from './remote-informers.ts';
 import { OwnerGraph, nodeKey, type GraphNode } from './owner-graph.ts';
+import { followRemoteTypes } from './remote-informers.ts';
 
 const WORKERS = 20;
 /** The recheck delay, by which stale caches have usually caught up. */

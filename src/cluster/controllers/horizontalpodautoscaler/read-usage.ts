@@ -1,6 +1,6 @@
 // Reads the current usage of pods from the resource metrics API.
-import { podMetrics, type PodMetrics } from '../../../core/api/metrics/metrics-resources.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
+import { podMetrics, type PodMetrics } from '../../../core/api/metrics/metrics-resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';

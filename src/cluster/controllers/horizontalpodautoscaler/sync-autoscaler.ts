@@ -1,5 +1,4 @@
 // Syncs one autoscaler: reads its target's scale and the pods' usage, and rescales.
-import { monotonicMs } from '../../../core/base/clock.ts';
 import type {
   CustomResourceDefinition,
   HorizontalPodAutoscaler,
@@ -16,6 +15,7 @@ import { keyOf, namespaceOf, splitKey } from '../../../core/api/meta/object.ts';
 import { quantityToNumber, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import { horizontalPodAutoscalers } from '../../../core/api/other-resources.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { ControllerContext, EventRecorder } from '../../../core/client/controller-context.ts';

@@ -1,10 +1,10 @@
 // Deletes everything in a namespace and counts what is left (SS-612). Pods are deleted first,
 // because they may need the other objects to terminate gracefully.
-import { secondsToMs } from '../../../core/api/meta/duration.ts';
+import { isEstablished, namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
 import type { Namespace, Pod } from '../../../core/api/generated/types.ts';
+import { secondsToMs } from '../../../core/api/meta/duration.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
-import { isEstablished, namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources, pods } from '../../../core/api/resources.ts';

@@ -5,8 +5,8 @@ import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
 import { namespaces } from '../../../core/api/resources.ts';
-import type { Runnable } from '../../../core/base/runnable.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
 import type {
   ControllerContext,
   ReconcileResult,

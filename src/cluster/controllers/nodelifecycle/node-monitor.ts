@@ -1,25 +1,29 @@
 // Periodically checks the heartbeats of all nodes, and updates their conditions, pods and taints
 // (SS-941). The decisions are in plan/.
-import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Lease, Node, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { nodes } from '../../../core/api/resources.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { ControllerContext, EventRecorder } from '../../../core/client/controller-context.ts';
 import type { Lister } from '../../../core/client/informer.ts';
 import { changeTaints, writeNodeWithRetry } from './change-node.ts';
 import { markPodsNotReady } from './mark-pods-not-ready.ts';
-import { judgeHealth } from './plan/node-health.ts';
-import type { GracePeriods, HealthVerdict, NodeHealth } from './plan/node-health.ts';
+import {
+  judgeHealth,
+  type GracePeriods,
+  type HealthVerdict,
+  type NodeHealth,
+} from './plan/node-health.ts';
 import { hasNoExecute, planNoExecute, REMOVE_NO_EXECUTE_TAINTS } from './plan/taint-change.ts';
 import {
   INITIAL_RATE_PER_SECOND,
   isExcludedFromDisruption,
   planDisruption,
   zoneOf,
+  type ZoneState,
 } from './plan/zones.ts';
-import type { ZoneState } from './plan/zones.ts';
 import { ZoneTainter } from './zone-tainter.ts';
 
 export const LEASE_NAMESPACE = 'kube-node-lease';

@@ -13,8 +13,8 @@ import { watchEvents, watchObjects } from '../../../core/client/watches.ts';
 import { changeTaints, type NodeWriter } from './change-node.ts';
 import { markPodsNotReady, type MarkPodsContext } from './mark-pods-not-ready.ts';
 import { LEASE_NAMESPACE, NodeMonitor } from './node-monitor.ts';
-import type { GracePeriods } from './plan/node-health.ts';
 import { planLabels } from './plan/label-change.ts';
+import type { GracePeriods } from './plan/node-health.ts';
 import { planNoSchedule } from './plan/taint-change.ts';
 
 export interface NodeMonitorPeriods extends GracePeriods {

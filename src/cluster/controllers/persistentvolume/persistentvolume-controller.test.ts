@@ -6,6 +6,7 @@ import type {
   PersistentVolumeClaim,
   StorageClass,
 } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
 import {
   events,
   nodes,
@@ -13,10 +14,9 @@ import {
   persistentVolumes,
   storageClasses,
 } from '../../../core/api/resources.ts';
-import { nameOf } from '../../../core/api/meta/object.ts';
-import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { seededRandom } from '../../../core/base/random.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -24,8 +24,8 @@ import { createClient } from '../../../core/client/create-client.ts';
 import { createInformerFactory } from '../../../core/client/informer-factory.ts';
 import { createFakeApi, type FakeApi } from '../../../core/client/testing/fake-api.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
-import { ExpansionRefusedError, type VolumeBackend } from './volume-backend.ts';
 import { createPersistentVolumeController } from './persistentvolume-controller.ts';
+import { ExpansionRefusedError, type VolumeBackend } from './volume-backend.ts';
 
 const namespace = 'shop';
 const claimName = { namespace, name: 'data' };

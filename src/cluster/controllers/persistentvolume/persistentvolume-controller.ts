@@ -1,12 +1,12 @@
 // Binds PVCs to PVs, provisions volumes of the local StorageClass, and reclaims released volumes.
+import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
 } from '../../../core/api/generated/types.ts';
-import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
-import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
+import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { Controller, ControllerContext } from '../../../core/client/controller-context.ts';

@@ -9,6 +9,7 @@ import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
 import { isCloudClass } from '../../../core/api/storage/cloud-disk.ts';
+import { waitsForConsumer } from '../../../core/api/storage/match-volume.ts';
 import {
   isWorldWritable,
   LOCAL_PROVISIONER,
@@ -17,7 +18,6 @@ import {
 import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
-import { waitsForConsumer } from '../../../core/api/storage/match-volume.ts';
 import type { ClaimEvents } from './claim-events.ts';
 import { localVolume, withFileSystem } from './plan/local-volume.ts';
 import {

@@ -1,8 +1,8 @@
 // Resolves the data source of a PVC: a snapshot, or the volume of another PVC.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { parseQuantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { volumeModeOf } from '../../../core/api/storage/match-volume.ts';
 import {

@@ -1,6 +1,6 @@
 // What the binder reads and writes: claims, volumes, classes, and which volumes are being bound.
-import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import {
   nodes,

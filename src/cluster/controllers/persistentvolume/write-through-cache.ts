@@ -1,7 +1,6 @@
 // An informer's cache, overlaid with our own writes until the informer reports them. Binding a
 // volume takes four writes, and each needs the result of the previous one.
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
+import { keyOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Informer } from '../../../core/client/informer.ts';
 
 export class WriteThroughCache<T extends KubernetesObject> {

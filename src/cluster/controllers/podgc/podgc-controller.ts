@@ -1,14 +1,14 @@
 // Deletes the pods that no kubelet will clean up: pods on deleted or out-of-service nodes,
 // terminating pods that were never scheduled, and the oldest terminated pods beyond the limit
 // (SS-946, SS-947, SS-950).
-import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Pod, PodCondition, PodStatus } from '../../../core/api/generated/types.ts';
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import { namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import { isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { nodes, pods } from '../../../core/api/resources.ts';
-import type { Runnable } from '../../../core/base/runnable.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';

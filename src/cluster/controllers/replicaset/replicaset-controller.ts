@@ -25,8 +25,8 @@ import {
   watchDependents,
   type Dependents,
 } from '../../../core/workload/dependents.ts';
-import { claimDependents } from '../../../core/workload/ownership.ts';
 import { OwnWrites } from '../../../core/workload/own-writes.ts';
+import { claimDependents } from '../../../core/workload/ownership.ts';
 import { isActive, isStillTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { podFromTemplate } from '../../../core/workload/plan/pod-template.ts';
 import { createPodControl, type PodControl } from '../../../core/workload/pod-control.ts';

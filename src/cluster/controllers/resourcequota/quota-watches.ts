@@ -7,12 +7,10 @@ import type {
   ResourceQuota,
 } from '../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
-import { namespaceOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { customResourceDefinitions, resourceQuotas } from '../../../core/api/other-resources.ts';
-import { groupVersion } from '../../../core/api/resource-definition.ts';
+import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources, pods } from '../../../core/api/resources.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import type { Informer } from '../../../core/client/informer.ts';
 import { SharedInformer } from '../../../core/client/shared-informer.ts';

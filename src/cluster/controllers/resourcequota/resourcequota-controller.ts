@@ -3,10 +3,10 @@
 // created.
 import { isEstablished, namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
 import type { CustomResourceDefinition, ResourceQuota } from '../../../core/api/generated/types.ts';
+import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, namespaceOf, splitKey } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { customResourceDefinitions, resourceQuotas } from '../../../core/api/other-resources.ts';
-import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { quotaEvaluator } from '../../../core/api/quota/quota-evaluators.ts';
 import type { CountedObjects } from '../../../core/api/quota/sum-usage.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -14,8 +14,8 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { watchEvents } from '../../../core/client/watches.ts';
 import { listAll } from '../../../core/client/list-all.ts';
+import { watchEvents } from '../../../core/client/watches.ts';
 import { planStatus, trackedResources } from './plan/plan-status.ts';
 import { countedKinds, createQuotaWatches } from './quota-watches.ts';
 

@@ -9,10 +9,13 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder, ReconcileResult } from '../../../core/client/controller-context.ts';
 import { bindPod, applyVolumePlan } from './bind-pod.ts';
-import type { ClusterState } from './plan/cluster-state.ts';
-import { needsScheduling, mayHaveRecreatedClaims } from './plan/cluster-state.ts';
 import type { PendingPods } from './pending-pods.ts';
 import { chooseNode, type ClusterView } from './plan/choose-node.ts';
+import {
+  mayHaveRecreatedClaims,
+  needsScheduling,
+  type ClusterState,
+} from './plan/cluster-state.ts';
 import { planPreemption } from './plan/plan-preemption.ts';
 import { schedulerPodInfo } from './plan/pod-facts.ts';
 import { planVolumes, resolveVolumes } from './plan/pod-volumes.ts';

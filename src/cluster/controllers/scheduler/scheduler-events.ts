@@ -4,12 +4,12 @@ import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { EventHandler } from '../../../core/client/informer.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import type { PendingPods } from './pending-pods.ts';
 import {
   needsScheduling,
   mayHaveRecreatedClaims,
   type ClusterState,
 } from './plan/cluster-state.ts';
-import type { PendingPods } from './pending-pods.ts';
 import type { VolumeInformers, VolumeReservations } from './volume-reservations.ts';
 
 export interface PodEventContext {

@@ -1,5 +1,6 @@
 // The scheduler, which binds each unscheduled pod to the best node that fits. Decisions are
 // synchronous, so they are made for one pod at a time. The writes run in parallel.
+import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import { keyOf, splitKey } from '../../../core/api/meta/object.ts';
@@ -8,14 +9,13 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
+import { PendingPods } from './pending-pods.ts';
 import {
   ClusterState,
   needsScheduling,
   mayHaveRecreatedClaims,
   SCHEDULER_NAME,
 } from './plan/cluster-state.ts';
-import { PendingPods } from './pending-pods.ts';
-import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { schedulePod, type SchedulingContext } from './schedule-pod.ts';
 import { nodeEventHandler, podEventHandler, watchVolumes } from './scheduler-events.ts';
 import {

@@ -9,8 +9,8 @@ import { base64 } from '../../../core/base/pure/text.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { watchEvents, watchMapped } from '../../../core/client/watches.ts';
 import type { Lister } from '../../../core/client/informer.ts';
+import { watchEvents, watchMapped } from '../../../core/client/watches.ts';
 
 const TYPE = 'kubernetes.io/service-account-token';
 const ACCOUNT_NAME = 'kubernetes.io/service-account.name';

@@ -1,13 +1,13 @@
 // Evicts pods from nodes with NoExecute taints once their tolerations have run out (SS-943).
-import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Node, Pod, PodCondition } from '../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, nameOf, namespacedName, splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { nodes, pods } from '../../../core/api/resources.ts';
-import { inSequence, type Runnable } from '../../../core/base/runnable.ts';
+import { monotonicMs } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import { inSequence, type Runnable } from '../../../core/base/runnable.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type {
   ControllerContext,
@@ -15,9 +15,9 @@ import type {
   Watch,
 } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { watchEvents } from '../../../core/client/watches.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import type { Informer } from '../../../core/client/informer.ts';
+import { watchEvents } from '../../../core/client/watches.ts';
 import { noExecuteTaints, planEviction } from './plan/plan-eviction.ts';
 
 const BY_NODE = 'tainteviction/node';

@@ -1,6 +1,6 @@
 // A claim that a scheduled pod names is not removed before that pod is gone (SS-871).
-import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';

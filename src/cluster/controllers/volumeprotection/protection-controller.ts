@@ -11,8 +11,8 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext, Watch } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { watchEvents, watchObjects } from '../../../core/client/watches.ts';
 import type { Informer } from '../../../core/client/informer.ts';
+import { watchEvents, watchObjects } from '../../../core/client/watches.ts';
 
 export interface ProtectionOptions<T extends KubernetesObject> {
   /** The name of the controller. */

@@ -3,8 +3,8 @@ import { posix, resolve } from 'node:path';
 import type { Taint } from '../../../core/api/generated/types.ts';
 import { isIpv4Loopback } from '../../../core/api/meta/ip-address.ts';
 import { validateLabelValue, validateQualifiedName } from '../../../core/api/meta/names.ts';
-import type { NodeMount } from '../../node/volume/node-mounts.ts';
 import type { PortMapping } from '../../net/services/plan/map-ports.ts';
+import type { NodeMount } from '../../node/volume/node-mounts.ts';
 import type { ConfigField } from './field.ts';
 
 export interface NodeDraft {

@@ -1,8 +1,8 @@
 // Connects to the user's cluster, which is found as kubectl finds it.
 import { systemClock } from '../../../core/base/clock.ts';
 import { silentLogger, type Logger } from '../../../core/base/logger.ts';
-import { createClient } from '../../../core/client/create-client.ts';
 import { createHttpTransport } from '../../../core/client/connection/http-transport.ts';
+import { createClient } from '../../../core/client/create-client.ts';
 import type { NamedClient } from '../../../core/client/named-client.ts';
 import type { ClusterOptions, OpenCluster } from '../../../core/client/open-cluster.ts';
 import { findConnection } from './api-connection.ts';

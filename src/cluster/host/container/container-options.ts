@@ -3,12 +3,12 @@ import { statSync } from 'node:fs';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
+import { differingOptions, optionArguments } from '../lifecycle/running-server.ts';
 import type { UpOptions } from '../lifecycle/up-options.ts';
 import type { ContainerRecord } from './container-record.ts';
 import type { EngineCommand } from './engine.ts';
 import { assertMountable, pathInContainer } from './run-arguments.ts';
-import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
-import { differingOptions, optionArguments } from '../lifecycle/running-server.ts';
 
 export interface ContainerOptions extends UpOptions {
   readonly in?: EngineCommand;

@@ -1,9 +1,9 @@
 // The part of `ordinal down` that the container engine performs.
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
-import { readContainerRecord } from './container-record.ts';
-import { inspectContainer } from './container-state.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
 import { takeDirectory } from '../lifecycle/take-directory.ts';
+import { readContainerRecord } from './container-record.ts';
+import { inspectContainer } from './container-state.ts';
 import { removeVolume, stopContainer, stopPods, type StopOptions } from './stop-container.ts';
 
 /** Returns false if the cluster was not running. */

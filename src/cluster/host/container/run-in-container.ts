@@ -4,6 +4,11 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
+import { assertNoFileName, saveFromEngine } from '../image/engine-image.ts';
+import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
+import { mountedAt } from './container-options.ts';
 import { readContainerRecord, type ContainerRecord } from './container-record.ts';
 import { execArguments, inspectContainer } from './container-state.ts';
 import {
@@ -13,11 +18,6 @@ import {
   runEngineCommand,
   type ContainerEngine,
 } from './engine.ts';
-import { dataDirectory } from '../directory/data-directory.ts';
-import { assertNoFileName, saveFromEngine } from '../image/engine-image.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
-import { mountedAt } from './container-options.ts';
 
 interface Running {
   readonly engine: ContainerEngine;

@@ -6,18 +6,18 @@ import { readFileSync } from 'node:fs';
 import { Duplex } from 'node:stream';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
+import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
+import { dataDirectory, defaultDataDirectory } from '../directory/data-directory.ts';
+import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 import { exitCodeOf } from './engine.ts';
 import { createApiForwarder, createTcpForwarder } from './gate.ts';
-import { prepareContainer } from './prepare-container.ts';
 import { loopbackListeners, servePortTunnel } from './port-tunnel.ts';
+import { prepareContainer } from './prepare-container.ts';
 import {
   CONTAINER_API_PORT,
   PUBLISHES_REGISTRY,
   CONTAINER_REGISTRY_PORT,
 } from './run-arguments.ts';
-import { dataDirectory, defaultDataDirectory } from '../directory/data-directory.ts';
-import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
-import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 
 const RESTART_MS = 500;
 /** The address of Docker's embedded DNS server. */

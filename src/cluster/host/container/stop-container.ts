@@ -2,6 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
 import { writeContainerRecord, type ContainerRecord } from './container-record.ts';
 import { containerState, execArguments } from './container-state.ts';
 import {
@@ -12,9 +15,6 @@ import {
   type ContainerEngine,
 } from './engine.ts';
 import { stopPortForwarder } from './port-carrier.ts';
-import type { DataDirectory } from '../directory/data-directory.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
 
 export interface StopOptions {
   readonly directory: DataDirectory;

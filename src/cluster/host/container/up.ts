@@ -6,7 +6,33 @@ import { parse } from 'node:path';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
+import { untilSignal } from '../../../core/base/until-stopped.ts';
+import {
+  ordinalCommand,
+  ENTRY_SCRIPT_PATH,
+  PACKAGE_ROOT,
+} from '../../../core/shell/printed-commands.ts';
+import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import { existingReservedNames } from '../directory/directory-mark.ts';
+import { releaseDirectory } from '../directory/directory-owner.ts';
+import { applyAtLoginOption } from '../lifecycle/at-login.ts';
+import { uninstallContexts } from '../lifecycle/cluster-context.ts';
+import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
+import { rememberDataDirectory } from '../lifecycle/known-clusters.ts';
+import { rememberAtLogin, rememberStart } from '../lifecycle/last-options.ts';
+import { takenPortArguments, registryPorts } from '../lifecycle/machine-ports.ts';
+import { assertNotRootCluster } from '../lifecycle/root-cluster.ts';
+import { comparedOptions } from '../lifecycle/running-server.ts';
+import { takeDirectory } from '../lifecycle/take-directory.ts';
+import { choosePorts, prepareUp, reportClusterReady } from '../lifecycle/up.ts';
+import { resolveZeroPort, preferredPort } from '../network/preferred-port.ts';
 import { IS_LINUX } from '../process/known-process.ts';
+import {
+  assertContainerHasOptions,
+  innerUpArguments,
+  mountsOf,
+  type ContainerOptions,
+} from './container-options.ts';
 import {
   readContainerRecord,
   writeContainerRecord,
@@ -25,32 +51,6 @@ import { readStatusInContainer } from './inner-status.ts';
 import { ensureImage } from './own-image.ts';
 import { readForwardedPorts } from './port-carrier.ts';
 import { runArguments } from './run-arguments.ts';
-import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { existingReservedNames } from '../directory/directory-mark.ts';
-import { releaseDirectory } from '../directory/directory-owner.ts';
-import { resolveZeroPort, preferredPort } from '../network/preferred-port.ts';
-import { untilSignal } from '../../../core/base/until-stopped.ts';
-import {
-  ordinalCommand,
-  ENTRY_SCRIPT_PATH,
-  PACKAGE_ROOT,
-} from '../../../core/shell/printed-commands.ts';
-import { applyAtLoginOption } from '../lifecycle/at-login.ts';
-import { takenPortArguments, registryPorts } from '../lifecycle/machine-ports.ts';
-import { rememberDataDirectory } from '../lifecycle/known-clusters.ts';
-import { rememberAtLogin, rememberStart } from '../lifecycle/last-options.ts';
-import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
-import { uninstallContexts } from '../lifecycle/cluster-context.ts';
-import { assertNotRootCluster } from '../lifecycle/root-cluster.ts';
-import { comparedOptions } from '../lifecycle/running-server.ts';
-import { takeDirectory } from '../lifecycle/take-directory.ts';
-import { choosePorts, prepareUp, reportClusterReady } from '../lifecycle/up.ts';
-import {
-  assertContainerHasOptions,
-  innerUpArguments,
-  mountsOf,
-  type ContainerOptions,
-} from './container-options.ts';
 import { stopContainer } from './stop-container.ts';
 import { untilReady } from './until-ready.ts';
 

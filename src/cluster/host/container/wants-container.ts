@@ -1,9 +1,9 @@
 // Decides whether `ordinal up` should run the cluster in a container.
-import type { UpOptions } from '../lifecycle/up-options.ts';
-import { isInContainer } from './container-record.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
-import { IS_LINUX } from '../process/known-process.ts';
 import { withLastOptions } from '../lifecycle/last-options.ts';
+import type { UpOptions } from '../lifecycle/up-options.ts';
+import { IS_LINUX } from '../process/known-process.ts';
+import { isInContainer } from './container-record.ts';
 
 export function wantsContainer(asked: UpOptions): boolean {
   const directory = dataDirectory(asked.dataDir);

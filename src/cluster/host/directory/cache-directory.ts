@@ -15,7 +15,6 @@ import {
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { crc32 } from 'node:zlib';
-
 import { windowsAppDataFolder } from './data-directory.ts';
 import { isOwnedBySudoCaller, rootHomeDirectory } from './sudo-caller.ts';
 

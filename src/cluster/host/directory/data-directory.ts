@@ -4,7 +4,6 @@ import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { OrdinalError, errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
-
 import { isOwnedBySudoCaller, rootHomeDirectory } from './sudo-caller.ts';
 
 export interface DataDirectory {

@@ -24,8 +24,8 @@ import {
   signalProcess,
   usesDirectory,
 } from '../process/known-process.ts';
-import type { DataDirectory } from './data-directory.ts';
 import { withAcquisitionLock } from './claim-lock.ts';
+import type { DataDirectory } from './data-directory.ts';
 import { lockDescriptor, type LockResult } from './kernel-lock.ts';
 import {
   decodeOwner,

@@ -9,8 +9,15 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { digestOf } from '../../node/image/digest.ts';
 import { parseImageReference } from '../../node/image/reference.ts';
 import type { RegistryClient } from '../../node/image/registry/client.ts';
-import { chooseNode, layerOf, nodePrograms } from './node-base.ts';
-import type { BaseImage, Layer, NodeBase, NodeProgram } from './node-base.ts';
+import {
+  chooseNode,
+  layerOf,
+  nodePrograms,
+  type BaseImage,
+  type Layer,
+  type NodeBase,
+  type NodeProgram,
+} from './node-base.ts';
 
 /** The layers are held in memory. The official images of Node.js have less than half of this. */
 const BASE_BYTES_MAX = 1024 ** 3;

@@ -1,10 +1,10 @@
 // The helper process that pulls images for a server. Unlike the server, it runs in the host
 // network. It starts with the first request, and exits with the server or when idle.
+import { errorMessage } from '../../../core/base/errors.ts';
 import type { ImageReply, ImageRequest } from '../../node/image/image-messages.ts';
 import { ImageFailure } from '../../node/image/image-service.ts';
 import { openMachineImages, type MachineImages } from '../../node/image/machine-images.ts';
 import { machineUser } from './place-images.ts';
-import { errorMessage } from '../../../core/base/errors.ts';
 
 const IDLE_MS = 60_000;
 /** The minimum interval between progress reports. */

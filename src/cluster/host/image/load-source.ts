@@ -1,12 +1,12 @@
 // Loads images from an archive, a folder, standard input, or the Docker or Podman of this machine.
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
+import { linuxPlatform } from '../../node/image/platform.ts';
 import {
   formatReference,
   parseImageReference,
   repositoryName,
 } from '../../node/image/reference.ts';
-import { linuxPlatform } from '../../node/image/platform.ts';
 import type { StoredImage } from '../../node/image/store/image-records.ts';
 import type { ImageStore } from '../../node/image/store/image-store.ts';
 import { loadArchive, type LoadOptions } from '../../node/image/store/load.ts';

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { VERSION } from '../../../core/base/version.ts';
 import type {
   MachineImages,
   MachineImagesOptions,
@@ -16,7 +17,6 @@ import { assertNoForeignFiles } from '../directory/directory-mark.ts';
 import { markDirectory } from '../directory/directory-owner.ts';
 import { sandboxAbilities } from '../machine/known-abilities.ts';
 import { sharedImagesDirectory, shareImages } from './share-images.ts';
-import { VERSION } from '../../../core/base/version.ts';
 
 /**
  * The options of the image store. In rootless mode, layer files belong to the users of the cluster

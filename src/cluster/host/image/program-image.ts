@@ -8,8 +8,8 @@ import { digestOf } from '../../node/image/digest.ts';
 import { formatReference, parseImageReference } from '../../node/image/reference.ts';
 import type { ImageContent } from '../../node/image/registry/push-image.ts';
 import type { VerifiedContent } from '../../node/image/registry/resolve-image.ts';
-import { layerOf, type NodeBase, type NodeProgram } from './node-base.ts';
 import { archiveOf, filesOf, type ArchiveEntry } from './file-archive.ts';
+import { layerOf, type NodeBase, type NodeProgram } from './node-base.ts';
 
 export interface ProgramImage {
   /** The archive to write. */

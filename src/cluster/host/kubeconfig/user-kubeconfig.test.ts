@@ -15,9 +15,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import type { OrdinalError } from '../../../core/base/errors.ts';
 import { makeAuthority } from '../../../core/pki/certificate-authority.ts';
 import { kubeconfigText } from '../../apiserver/identity/kubeconfig-file.ts';
-import type { OrdinalError } from '../../../core/base/errors.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import {
   addContext,

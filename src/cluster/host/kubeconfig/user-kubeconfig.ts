@@ -3,10 +3,9 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
-import { readEncodedText } from '../../../core/api/meta/text-encoding.ts';
-import type { EncodedText } from '../../../core/api/meta/text-encoding.ts';
-import { k3dContextName } from '../../apiserver/identity/kubeconfig-file.ts';
+import { readEncodedText, type EncodedText } from '../../../core/api/meta/text-encoding.ts';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
+import { k3dContextName } from '../../apiserver/identity/kubeconfig-file.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
 import { isBlank, isEmptyText, kubeconfigEntryOwner, type ClusterEntry } from './cluster-entry.ts';
 import { addEntry, parseKubeconfig, removeEntry, type ParsedKubeconfig } from './edit-yaml.ts';

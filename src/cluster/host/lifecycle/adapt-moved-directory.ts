@@ -2,11 +2,11 @@
 // directory, the recorded paths and processes are corrected or forgotten, which makes it a separate
 // cluster.
 import { existsSync, rmSync } from 'node:fs';
-import { removeLoginService } from './at-login.ts';
 import { forgetCopiedProcesses } from '../directory/copied-process-records.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { migrateLastStart, readLastStart, rememberOptionsForCopy } from './last-options.ts';
 import { relocateRecords } from '../directory/moved-records.ts';
+import { removeLoginService } from './at-login.ts';
+import { migrateLastStart, readLastStart, rememberOptionsForCopy } from './last-options.ts';
 
 /** Call this after acquiring the directory and before trusting any record in it. */
 export function adaptMovedDirectory(directory: DataDirectory): void {

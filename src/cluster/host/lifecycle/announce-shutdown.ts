@@ -5,12 +5,12 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespacedName, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
-import { changeIfExists } from '../../apiserver/registry/object-store.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { changeIfExists } from '../../apiserver/registry/object-store.ts';
 import type { Store } from '../../storage/store.ts';
 
 /** Writes one marked pod. */

@@ -1,16 +1,23 @@
 // `ordinal up --at-login`: the cluster starts when its user logs in. `down` disables this until the
 // next `up`, and `--no-at-login` disables it permanently.
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
-import { writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
-import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
-import { loginService, type LoginService } from './login-service.ts';
 import { ordinalCommand, ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
-import { clusterLocationArguments } from './cluster-location.ts';
+import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
 import { isOwnedBySudoCaller, rootHomeDirectory } from '../directory/sudo-caller.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
+import { loginService, type LoginService } from './login-service.ts';
 
 /**
  * Throws OrdinalError `ORD_AT_LOGIN` if a cluster cannot be started at login in this environment.

@@ -2,8 +2,7 @@ import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Logger } from '../../../core/base/logger.ts';
-import { silentLogger } from '../../../core/base/logger.ts';
+import { silentLogger, type Logger } from '../../../core/base/logger.ts';
 import { createAuditFile } from './audit-file.ts';
 
 let folder: string;

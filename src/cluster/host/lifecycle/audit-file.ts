@@ -1,9 +1,9 @@
 // Writes the audit log as JSON lines, with rotation and a limited number of old files.
 import { appendFile, readFile, rename, stat } from 'node:fs/promises';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import { readAuditPolicy, type AuditPolicy } from '../../apiserver/audit/audit-policy.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { readAuditPolicy, type AuditPolicy } from '../../apiserver/audit/audit-policy.ts';
 
 export interface AuditFile {
   /** Queues an event for writing. */

@@ -8,8 +8,13 @@ import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
 import type { EmbeddedNode, PodNetworkLink } from '../../embedded/machines.ts';
 import { addressPlan, type AddressPlan } from '../../node/runtime/cluster-network.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
-import { hostsFolder } from '../../node/runtime/process/resolver-variables.ts';
+import {
+  recordedLoopbackNetwork,
+  reserveLoopbackNetwork,
+} from '../../node/runtime/process/loopback-network.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
+import { hostsFolder } from '../../node/runtime/process/resolver-variables.ts';
+import { runningPods } from '../../node/runtime/records.ts';
 import type { ContainerRuntime } from '../../node/runtime/runtime.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import {
@@ -19,14 +24,9 @@ import {
 } from '../../node/runtime/sandbox/cut-off.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { protectKubeletDirectory } from '../directory/protect-directory.ts';
-import type { RuntimeChoice, ServeOptions } from './serve-options.ts';
-import {
-  recordedLoopbackNetwork,
-  reserveLoopbackNetwork,
-} from '../../node/runtime/process/loopback-network.ts';
-import { runningPods } from '../../node/runtime/records.ts';
-import { provideResolver } from '../resolver/provide-resolver.ts';
 import { worksInMachineRoot } from '../directory/working-directories.ts';
+import { provideResolver } from '../resolver/provide-resolver.ts';
+import type { RuntimeChoice, ServeOptions } from './serve-options.ts';
 
 /**
  * Reserves loopback addresses for pods that run as plain processes. Call this before a server

@@ -4,13 +4,13 @@ import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { writeRegistries } from '../config/write-registries.ts';
+import { ordinalCommand, shell } from '../../../core/shell/printed-commands.ts';
+import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
-import { IS_LINUX, isRunning, signalProcess } from '../process/known-process.ts';
 import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { detachDevices } from '../../node/volume/loop-devices.ts';
+import { writeRegistries } from '../config/write-registries.ts';
 import { isInContainer } from '../container/container-record.ts';
-import { removeLoginService } from './at-login.ts';
 import {
   dataDirectory,
   isDataDirectoryEntry,
@@ -22,20 +22,20 @@ import {
   existingReservedNames,
 } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
-import { stopLeftoverPods } from './drain.ts';
-import { endNetworkProcesses } from '../network/network-files.ts';
-import { forgetDataDirectory } from './known-clusters.ts';
-import { ordinalCommand, shell } from '../../../core/shell/printed-commands.ts';
-import { discarded } from '../../../core/volume-guard/plan/reason.ts';
-import { clusterLocationArguments } from './cluster-location.ts';
-import { uninstallContexts } from './cluster-context.ts';
 import {
   readServerRecord,
   removeServerRecord,
   type ServerRecord,
 } from '../directory/server-record.ts';
-import { unshareFromSudoCaller } from './sudo-handover.ts';
+import { endNetworkProcesses } from '../network/network-files.ts';
+import { IS_LINUX, isRunning, signalProcess } from '../process/known-process.ts';
+import { removeLoginService } from './at-login.ts';
+import { uninstallContexts } from './cluster-context.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
+import { stopLeftoverPods } from './drain.ts';
+import { forgetDataDirectory } from './known-clusters.ts';
 import { describeWaiting } from './stop-report.ts';
+import { unshareFromSudoCaller } from './sudo-handover.ts';
 import { takeDirectory } from './take-directory.ts';
 
 export interface DownOptions {

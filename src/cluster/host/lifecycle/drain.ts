@@ -4,22 +4,22 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { pods } from '../../../core/api/resources.ts';
-import { listObjects } from '../../apiserver/registry/object-store.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
+import { listObjects } from '../../apiserver/registry/object-store.ts';
 import { withToolPath } from '../../node/runtime/command-runner.ts';
 import {
   clusterNamespaceCommand,
   clusterNamespaceHolder,
 } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
-import { markStoredPodsForShutdown } from './announce-shutdown.ts';
-import { nodesOnDisk } from './absent-nodes.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
+import type { ServerRecord } from '../directory/server-record.ts';
+import { nodesOnDisk } from './absent-nodes.ts';
+import { markStoredPodsForShutdown } from './announce-shutdown.ts';
 import { createNodes } from './create-nodes.ts';
 import { surviveFullDisk } from './full-disk.ts';
 import type { RuntimeChoice } from './serve-options.ts';
-import type { ServerRecord } from '../directory/server-record.ts';
 import { stopPods } from './stop-pods.ts';
 
 /** Name of the environment variable that carries the number of nodes to the inner command. */

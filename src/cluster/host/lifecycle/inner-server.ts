@@ -1,14 +1,18 @@
 // The server program that launch.ts starts. It reads its options, serves, and reports when it is
 // ready. To start faster, it has no command line to parse.
 import { closeSync, writeSync } from 'node:fs';
-import { OrdinalError, errorMessage, isDiskFull } from '../../../core/base/errors.ts';
 import { createConsoleLogger } from '../../../core/base/console-logger.ts';
+import { OrdinalError, errorMessage, isDiskFull } from '../../../core/base/errors.ts';
+import { untilStopped } from '../../../core/base/until-stopped.ts';
+import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
 import {
   createImageChannel,
   createOutsideDialer,
   startNetworkProcess,
 } from '../network/dial-host.ts';
-import { dataDirectory } from '../directory/data-directory.ts';
+import type { ProgramHost } from '../run-program.ts';
+import { tolerateUnreadOutput } from '../unread-output.ts';
 import { surviveFullDisk } from './full-disk.ts';
 import {
   INHERITED_DESCRIPTORS,
@@ -18,12 +22,8 @@ import {
 } from './launch.ts';
 import { createLogSink } from './log-sink.ts';
 import { serverEnvironment } from './process-settings.ts';
-import type { ProgramHost } from '../run-program.ts';
 import { serve, type RunningServer } from './serve.ts';
-import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { withStopReport } from './stop-report.ts';
-import { tolerateUnreadOutput } from '../unread-output.ts';
-import { untilStopped } from '../../../core/base/until-stopped.ts';
 
 export async function main(host: ProgramHost): Promise<void> {
   // Keeps the process alive, because the timers and signals that the code below waits for do not.

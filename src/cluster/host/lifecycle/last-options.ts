@@ -6,8 +6,8 @@ import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { writeRecord } from '../../node/runtime/disk-record.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
-import { comparedOptions } from './running-server.ts';
 import { readServerRecord, type MachinePorts } from '../directory/server-record.ts';
+import { comparedOptions } from './running-server.ts';
 
 interface LastStart extends MachinePorts {
   /** Keyed as in UpOptions. */

@@ -1,15 +1,15 @@
 // The launcher's supervision of a server: signal handling during and after startup, and cleanup
 // after it exits.
 import type { ChildProcess } from 'node:child_process';
+import { INTERRUPTED, onStopSignal } from '../../../core/base/until-stopped.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
-import { launch, type LaunchOptions } from './launch.ts';
-import { uninstallContexts } from './cluster-context.ts';
-import type { ReadyMessage } from './serve.ts';
 import { readServerRecord } from '../directory/server-record.ts';
-import { unshareFromSudoCaller } from './sudo-handover.ts';
 import { removeUnusedNamespace } from '../directory/unused-namespace.ts';
 import { signalProcess } from '../process/known-process.ts';
-import { INTERRUPTED, onStopSignal } from '../../../core/base/until-stopped.ts';
+import { uninstallContexts } from './cluster-context.ts';
+import { launch, type LaunchOptions } from './launch.ts';
+import type { ReadyMessage } from './serve.ts';
+import { unshareFromSudoCaller } from './sudo-handover.ts';
 
 export interface LaunchedServer {
   readonly ready: ReadyMessage;

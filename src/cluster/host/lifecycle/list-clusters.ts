@@ -6,9 +6,9 @@ import { readContainerRecord, type ContainerRecord } from '../container/containe
 import { inspectContainer } from '../container/container-state.ts';
 import { dataDirectory, dataHome, DEFAULT_NAME } from '../directory/data-directory.ts';
 import { isOrdinalDirectory } from '../directory/directory-mark.ts';
+import { readServerRecord, type FoundServer } from '../directory/server-record.ts';
 import { knownDataDirectories } from './known-clusters.ts';
 import { lastContextName } from './last-options.ts';
-import { readServerRecord, type FoundServer } from '../directory/server-record.ts';
 
 export interface ListedCluster {
   readonly name: string;

@@ -1,13 +1,13 @@
 // The ports of Ingresses and Gateways and of the registry, for `up` and `status`.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ClusterLayout } from '../../embedded/layout.ts';
+import { SCHEMES, candidatePorts, type Scheme } from '../../net/ingress/plan/routes.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 import type { HttpPorts } from '../network/http-settings.ts';
 import { isPortFree, preferredPort } from '../network/preferred-port.ts';
-import type { ServeOptions } from './serve-options.ts';
-import { SCHEMES, candidatePorts, type Scheme } from '../../net/ingress/plan/routes.ts';
 import { readLastStart } from './last-options.ts';
+import type { ServeOptions } from './serve-options.ts';
 
 export interface PortOptions extends HttpPorts {
   readonly registryPort?: number | 'none' | undefined;

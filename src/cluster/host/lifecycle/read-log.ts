@@ -3,8 +3,8 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { assertNotRootCluster } from './root-cluster.ts';
 import { readServerRecord } from '../directory/server-record.ts';
+import { assertNotRootCluster } from './root-cluster.ts';
 
 export interface LogsOptions {
   readonly dataDir: string;

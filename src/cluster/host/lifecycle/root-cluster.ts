@@ -3,13 +3,13 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import {
   dataDirectory,
   dataHome,
   DEFAULT_NAME,
   type DataDirectory,
 } from '../directory/data-directory.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import { readServerRecord } from '../directory/server-record.ts';
 
 /** How root addresses the cluster. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { assertSameOptions, comparedOptions, differingOptions } from './running-server.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
+import { assertSameOptions, comparedOptions, differingOptions } from './running-server.ts';
 
 const called = {
   name: 'ordinal',

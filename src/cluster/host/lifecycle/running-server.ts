@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { USUAL_POD_NETWORK } from '../../../core/api/core/node/pod-network.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
-import type { ReadyMessage } from './serve.ts';
 import type { MachinePorts, ServerRecord } from '../directory/server-record.ts';
+import type { ReadyMessage } from './serve.ts';
 
 /** The options that are compared with a running server's. The others affect only `up` itself. */
 const COMPARED: Readonly<Record<string, string>> = {

@@ -4,19 +4,25 @@ import { createSocket } from 'node:dgram';
 import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { HOST_IMAGE } from '../../../core/api/core/pod/host-programs.ts';
 import { pods } from '../../../core/api/resources.ts';
-import type { CertificateFiles, Certificates } from '../../apiserver/identity/certificates.ts';
-import { kubeconfigText } from '../../apiserver/identity/kubeconfig-file.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { systemRandom } from '../../../core/base/random.ts';
+import { VERSION } from '../../../core/base/version.ts';
 import type { Client } from '../../../core/client/client.ts';
+import type { CertificateFiles, Certificates } from '../../apiserver/identity/certificates.ts';
+import { kubeconfigText } from '../../apiserver/identity/kubeconfig-file.ts';
 import { selectControllers } from '../../embedded/controller-names.ts';
-import { createForwarder, type Forwarder } from '../../net/dns/forwarder.ts';
-import { ordinalArgv } from '../../node/runtime/own-program.ts';
-import type { EmbeddedNode } from '../../embedded/machines.ts';
 import { startEmbedded, type Embedded } from '../../embedded/embedded.ts';
+import type { EmbeddedNode } from '../../embedded/machines.ts';
+import type { createLinkTransport } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
+import { createForwarder, type Forwarder } from '../../net/dns/forwarder.ts';
+import {
+  createProcessNodePorts,
+  NO_POLICY_ENFORCER,
+} from '../../net/services/process-node-ports.ts';
 import type { ImageService } from '../../node/image/image-service.ts';
 import { createStoredImages } from '../../node/image/stored-images.ts';
 import {
@@ -24,44 +30,38 @@ import {
   KUBERNETES_SERVICE_ADDRESS,
 } from '../../node/runtime/cluster-network.ts';
 import { connectTo } from '../../node/runtime/connect-to.ts';
-import { hostsFolder } from '../../node/runtime/process/resolver-variables.ts';
+import { ordinalArgv } from '../../node/runtime/own-program.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
+import { hostsFolder } from '../../node/runtime/process/resolver-variables.ts';
 import { endClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
-import { createMachineHttp, type MachineHttp } from '../network/http-settings.ts';
-import type { createLinkTransport } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
-import {
-  createProcessNodePorts,
-  NO_POLICY_ENFORCER,
-} from '../../net/services/process-node-ports.ts';
-import { createPodNetworking, type PodNetworking } from '../network/pod-networking.ts';
-import { stopPodsOfAbsentNodes } from './absent-nodes.ts';
-import { createAuditFile, readAuditPolicyFile, type AuditFile } from './audit-file.ts';
 import { enabledBundledOperators } from '../bundled-operators.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { createHostsMirror } from '../network/hosts-mirror.ts';
-import { hostResolvers } from '../network/host-resolvers.ts';
 import { keepOwnership, type OwnershipMonitor } from '../directory/keep-ownership.ts';
 import { exitAfterLostOwnership } from '../directory/lost-ownership.ts';
-import { extraCaSource } from '../network/extra-cas.ts';
-import { imageStoreOptions } from '../image/place-images.ts';
-import { announceRegistry, startRegistry, type LocalRegistry } from '../registry/local-registry.ts';
+import { replaceFile } from '../directory/replace-file.ts';
 import {
   removeServerRecord,
   writeServerRecord,
   type MachinePorts,
   type ServerRecord,
 } from '../directory/server-record.ts';
-import { createNodes, reserveAddresses } from './create-nodes.ts';
-import type { HostNetworkAccess, RuntimeChoice, ServeOptions } from './serve-options.ts';
+import { imageStoreOptions } from '../image/place-images.ts';
+import { extraCaSource } from '../network/extra-cas.ts';
+import { hostResolvers } from '../network/host-resolvers.ts';
+import { createHostsMirror } from '../network/hosts-mirror.ts';
+import { createMachineHttp, type MachineHttp } from '../network/http-settings.ts';
+import { createPodNetworking, type PodNetworking } from '../network/pod-networking.ts';
 import { lockIdentities, thisProcess } from '../process/known-process.ts';
-import { replaceFile } from '../directory/replace-file.ts';
-import { markPodsForShutdown } from './announce-shutdown.ts';
-import { watchStopRequests } from './stop-request.ts';
-import { openSecurePort, readApiServerFile } from './secure-port.ts';
-import { stopPods, type StopPodsOptions } from './stop-pods.ts';
-import { VERSION } from '../../../core/base/version.ts';
+import { announceRegistry, startRegistry, type LocalRegistry } from '../registry/local-registry.ts';
 import { volumeStorage } from '../volume/volume-storage.ts';
-import { HOST_IMAGE } from '../../../core/api/core/pod/host-programs.ts';
+import { stopPodsOfAbsentNodes } from './absent-nodes.ts';
+import { markPodsForShutdown } from './announce-shutdown.ts';
+import { createAuditFile, readAuditPolicyFile, type AuditFile } from './audit-file.ts';
+import { createNodes, reserveAddresses } from './create-nodes.ts';
+import { openSecurePort, readApiServerFile } from './secure-port.ts';
+import type { HostNetworkAccess, RuntimeChoice, ServeOptions } from './serve-options.ts';
+import { stopPods, type StopPodsOptions } from './stop-pods.ts';
+import { watchStopRequests } from './stop-request.ts';
 
 /** What is reported to the user, or to the launcher, when the server is ready. */
 export interface ReadyMessage extends MachinePorts {

@@ -1,12 +1,12 @@
 // Reports shutdown progress: the pods that the server waits for, their deadline, and the user's
 // options.
 import type { Logger } from '../../../core/base/logger.ts';
-import { dataDirectory } from '../directory/data-directory.ts';
+import type { Stoppable } from '../../../core/base/until-stopped.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
 import type { RunningServer } from './serve.ts';
 import type { WaitingPod } from './stop-pods.ts';
-import type { Stoppable } from '../../../core/base/until-stopped.ts';
 
 /** The maximum number of pods listed by name. The rest are counted. */
 const NAMES_MAX = 5;

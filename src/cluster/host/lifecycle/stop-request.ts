@@ -1,7 +1,7 @@
 // Lets a user stop a server through its API when that user may not send it signals. This serves the
 // user who started it with sudo, who has administrator permissions in the cluster.
-import { configMaps } from '../../../core/api/resources.ts';
 import { isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { configMaps } from '../../../core/api/resources.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { systemRandom } from '../../../core/base/random.ts';

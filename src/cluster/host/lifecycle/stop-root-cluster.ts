@@ -4,11 +4,11 @@ import { pods } from '../../../core/api/resources.ts';
 import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { isAlive } from '../../node/runtime/process-identity.ts';
-import type { DataDirectory } from '../directory/data-directory.ts';
 import { openCluster } from '../connection/open-cluster.ts';
+import type { DataDirectory } from '../directory/data-directory.ts';
+import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 import { uninstallContexts } from './cluster-context.ts';
 import { assertNotRootCluster } from './root-cluster.ts';
-import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 import { askToStop } from './stop-request.ts';
 
 /** The shutdown timeout for the server, in addition to its pods' grace periods. */

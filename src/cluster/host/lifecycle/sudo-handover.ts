@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { crypto } from '../../../core/base/late-builtins.ts';
+import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 import {
   createDataDirectory,
   dataDirectory,
@@ -16,17 +17,16 @@ import {
 } from '../directory/data-directory.ts';
 import { existingReservedNames } from '../directory/directory-mark.ts';
 import { markDirectory } from '../directory/directory-owner.ts';
-import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
-import { readLastStart, rememberCallerDirectory } from './last-options.ts';
-import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
-import { clusterLocationArguments } from './cluster-location.ts';
-import { installContext } from './cluster-context.ts';
 import {
   readServerRecord,
   writeServerRecord,
   type ServerRecord,
 } from '../directory/server-record.ts';
 import { sudoCaller, type SudoCaller } from '../directory/sudo-caller.ts';
+import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
+import { installContext } from './cluster-context.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
+import { readLastStart, rememberCallerDirectory } from './last-options.ts';
 
 /** The helper's input. */
 interface Shown {

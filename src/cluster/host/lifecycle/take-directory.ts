@@ -4,13 +4,13 @@ import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError, systemErrorCode, errorMessage } from '../../../core/base/errors.ts';
 import { crypto } from '../../../core/base/late-builtins.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
-import { signalProcess } from '../process/known-process.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { acquireDirectory, type HeldDirectory } from '../directory/directory-owner.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { clusterLocationArguments } from './cluster-location.ts';
-import { adaptMovedDirectory } from './adapt-moved-directory.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
+import { signalProcess } from '../process/known-process.ts';
+import { adaptMovedDirectory } from './adapt-moved-directory.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
 
 export type ServerOrDirectory =
   | { readonly running: ServerRecord }

@@ -13,12 +13,12 @@ import type { ErrorCode } from '../../../core/base/error-codes.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { LogFields, Logger } from '../../../core/base/logger.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { createClient } from '../../../core/client/create-client.ts';
 import {
   createHttpTransport,
   type HttpConnection,
 } from '../../../core/client/connection/http-transport.ts';
 import { loadKubeconfig } from '../../../core/client/connection/kubeconfig.ts';
+import { createClient } from '../../../core/client/create-client.ts';
 
 export interface TemporaryCluster {
   readonly client: Client;

@@ -3,16 +3,14 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { untilStopped } from '../../../core/base/until-stopped.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import { hostDns } from '../../node/host-files.ts';
 import {
   clusterAddressPlan,
   clusterNamespaceHolder,
 } from '../../node/runtime/sandbox/cluster-namespace.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { chooseRuntime } from '../machine/choose-runtime.ts';
 import { writeRegistries } from '../config/write-registries.ts';
-import type { ReadyAnnouncement } from './announcement.ts';
-import { applyAtLoginOption, assertStartsAtLogin } from './at-login.ts';
 import {
   createDataDirectory,
   dataDirectory,
@@ -21,15 +19,18 @@ import {
 } from '../directory/data-directory.ts';
 import { assertNoForeignFiles } from '../directory/directory-mark.ts';
 import type { HeldDirectory } from '../directory/directory-owner.ts';
-import { assertFeatureGatesExist } from './feature-gates.ts';
-import { surviveFullDisk } from './full-disk.ts';
+import { protectDirectory } from '../directory/protect-directory.ts';
+import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
+import { isOwnedBySudoCaller, sudoCaller } from '../directory/sudo-caller.ts';
+import { markNewCluster } from '../directory/working-directories.ts';
+import { shareImages } from '../image/share-images.ts';
+import { chooseRuntime } from '../machine/choose-runtime.ts';
 import { forgetSandboxAbilities } from '../machine/known-abilities.ts';
-import { hostResolvers } from '../network/host-resolvers.ts';
-import { requestedHttpPorts, registryPorts } from './machine-ports.ts';
-import { rememberDataDirectory } from './known-clusters.ts';
-import { withLastOptions, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
-import { launchServer } from './launched-server.ts';
 import { extraCaPath } from '../network/extra-cas.ts';
+import { hostResolvers } from '../network/host-resolvers.ts';
+import { preferredPort } from '../network/preferred-port.ts';
+import type { ReadyAnnouncement } from './announcement.ts';
+import { applyAtLoginOption, assertStartsAtLogin } from './at-login.ts';
 import {
   assertContextCanBeAdded,
   installContext,
@@ -37,21 +38,20 @@ import {
   uninstallContexts,
 } from './cluster-context.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
-import { preferredPort } from '../network/preferred-port.ts';
-import { protectDirectory } from '../directory/protect-directory.ts';
-import { assertSameOptions, comparedOptions, readyMessage } from './running-server.ts';
+import { assertFeatureGatesExist } from './feature-gates.ts';
+import { surviveFullDisk } from './full-disk.ts';
+import { rememberDataDirectory } from './known-clusters.ts';
+import { withLastOptions, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
+import { launchServer } from './launched-server.ts';
+import { requestedHttpPorts, registryPorts } from './machine-ports.ts';
 import { assertNotRootCluster } from './root-cluster.ts';
+import { assertSameOptions, comparedOptions, readyMessage } from './running-server.ts';
 import type { RuntimeChoice, ServeOptions } from './serve-options.ts';
 import type { ReadyMessage } from './serve.ts';
-import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 import { withStopReport } from './stop-report.ts';
-import { shareImages } from '../image/share-images.ts';
 import { unshareFromSudoCaller, shareWithSudoCaller } from './sudo-handover.ts';
-import { isOwnedBySudoCaller, sudoCaller } from '../directory/sudo-caller.ts';
 import { takeDirectory } from './take-directory.ts';
-import { untilStopped } from '../../../core/base/until-stopped.ts';
 import type { UpOptions } from './up-options.ts';
-import { markNewCluster } from '../directory/working-directories.ts';
 
 const LOOPBACK = '127.0.0.1';
 

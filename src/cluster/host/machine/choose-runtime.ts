@@ -1,15 +1,15 @@
 // Chooses the container runtime, and explains when pods cannot be sandboxed.
 import { realpathSync } from 'node:fs';
+import type { LogLevel } from '../../../core/base/console-logger.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
-import type { LogLevel } from '../../../core/base/console-logger.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
+import type { RuntimeChoice } from '../lifecycle/serve-options.ts';
 import { mainFinding } from './doctor-findings.ts';
 import { sandboxAbilities } from './known-abilities.ts';
 import { readMachineFacts } from './machine-facts.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import type { RuntimeChoice } from '../lifecycle/serve-options.ts';
 
 export interface RuntimeRequest {
   readonly nodes: number;

@@ -1,7 +1,7 @@
 // Detects problems of the host, each with its remedy. A check is a function of the collected facts;
 // add a new one to the lists at the end.
-import type { MachineFacts } from './machine-facts.ts';
 import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
+import type { MachineFacts } from './machine-facts.ts';
 
 export interface Finding {
   readonly problem: string;

@@ -2,6 +2,7 @@
 // tenth of the startup time, and its result rarely changes.
 import { statSync } from 'node:fs';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
+import { VERSION } from '../../../core/base/version.ts';
 import { ALLOWED_TOOLS } from '../../node/runtime/command-runner.ts';
 import { ownIdentity } from '../../node/runtime/process-identity.ts';
 import { clusterNamespaceIds } from '../../node/runtime/sandbox/cluster-namespace.ts';
@@ -9,7 +10,6 @@ import { probeSandbox, type SandboxAbilities } from '../../node/runtime/sandbox/
 import { readCache, removeCache, writeCache } from '../directory/cache-directory.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { sandboxSettings } from './sandbox-settings.ts';
-import { VERSION } from '../../../core/base/version.ts';
 
 interface KnownAbilities {
   /** The cache key: everything that the probe's result may depend on. */

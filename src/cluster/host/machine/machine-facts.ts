@@ -4,11 +4,11 @@ import { existsSync, watch } from 'node:fs';
 import { userInfo } from 'node:os';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
-import { findNssWrapper } from '../../node/runtime/process/resolver-variables.ts';
 import { missingTools } from '../../node/runtime/command-runner.ts';
+import { findNssWrapper } from '../../node/runtime/process/resolver-variables.ts';
+import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { canProvideResolver } from '../resolver/provide-resolver.ts';
 import { sandboxSettings } from './sandbox-settings.ts';
-import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 
 const PACKAGE_MANAGERS = ['apt', 'apk', 'dnf', 'zypper', 'pacman'] as const;
 

@@ -8,6 +8,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import type { ImageRequest } from '../../node/image/image-messages.ts';
+import { programPath } from '../program-path.ts';
 import type {
   DialFailure,
   DialReply,
@@ -17,7 +18,6 @@ import type {
 } from './dial-host.ts';
 import { EXTRA_CA_VARIABLE } from './extra-cas.ts';
 import { NETWORK_PROCESS_FLAG } from './network-files.ts';
-import { programPath } from '../program-path.ts';
 
 /** The connection timeout, which equals the longest timeout that a webhook can have. */
 const CONNECT_TIMEOUT_MS = 30_000;

@@ -10,8 +10,8 @@ import {
   findNssWrapper,
   resolverVariables,
 } from '../../node/runtime/process/resolver-variables.ts';
-import { writeHostsFiles } from './hosts-mirror.ts';
 import { notInstalled, skipFor } from '../../node/runtime/skip-reasons.fixture.ts';
+import { writeHostsFiles } from './hosts-mirror.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-hosts-'));
 afterAll(() => rmSync(folder, { recursive: true }));

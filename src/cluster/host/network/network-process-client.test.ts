@@ -15,12 +15,12 @@ import {
 } from '../../net/control-channel.ts';
 import { addressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
+import { isCurrentProgram, programBuildHash } from '../program-path.ts';
 import { controlSocketPath } from './network-files.ts';
 import {
   createNetworkProcessClient,
   type NetworkProcessClientOptions,
 } from './network-process-client.ts';
-import { isCurrentProgram, programBuildHash } from '../program-path.ts';
 
 /** Changes nothing in the machine's network. */
 const runner: CommandRunner = {

@@ -6,8 +6,6 @@ import { connect, type Socket } from 'node:net';
 import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
-import type { ZoneContent, ZoneMirror } from '../../net/dns/cluster-dns.ts';
-import type { DnsRecord } from '../../net/dns/plan/record.ts';
 import {
   readLines,
   writeLine,
@@ -15,7 +13,15 @@ import {
   type ProcessMessage,
   type ServerMessage,
 } from '../../net/control-channel.ts';
+import type { ZoneContent, ZoneMirror } from '../../net/dns/cluster-dns.ts';
+import type { DnsRecord } from '../../net/dns/plan/record.ts';
 import type { EgressAccessPolicy } from '../../net/egress/plan/access.ts';
+import type { TrafficPlan } from '../../net/services/plan/traffic.ts';
+import type {
+  PortReport,
+  TrafficByOwner,
+  TrafficSubscriber,
+} from '../../net/services/traffic-feeder.ts';
 import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
 import {
@@ -23,12 +29,6 @@ import {
   routeToEgress,
   EGRESS_PENDING,
 } from '../../node/runtime/sandbox/egress-namespace.ts';
-import type { TrafficPlan } from '../../net/services/plan/traffic.ts';
-import type {
-  PortReport,
-  TrafficByOwner,
-  TrafficSubscriber,
-} from '../../net/services/traffic-feeder.ts';
 import { controlSocketPath, killUnreachableNetworkProcess } from './network-files.ts';
 
 export interface NetworkProcessClientOptions {

@@ -6,6 +6,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { readLines, writeLine, type ServerMessage } from '../../net/control-channel.ts';
 import { isAlive } from '../../node/runtime/process-identity.ts';
 import { clusterNamespaceHolder } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { programBuildHash } from '../program-path.ts';
 import { RESOLV_CONF } from './machine-files.ts';
 import {
   controlSocketPath,
@@ -14,7 +15,6 @@ import {
   markNetworkProcessRetired,
 } from './network-files.ts';
 import { machineDns, openNetworkService, type NetworkService } from './network-service.ts';
-import { programBuildHash } from '../program-path.ts';
 
 /** The interval between checks that the cluster still exists. */
 const POLL_MS = 10_000;

@@ -7,6 +7,7 @@ import { NAT_NETWORK } from '../../../core/api/multicluster/stand-ins.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
+import type { MachineDns, NetworkConfig } from '../../net/control-channel.ts';
 import { createForwarder, type Forwarder, type Resolver } from '../../net/dns/forwarder.ts';
 import { hostsFileRecords } from '../../net/dns/machine-names.ts';
 import { withHostsFile } from '../../net/dns/machine-resolver.ts';
@@ -14,13 +15,12 @@ import type { DnsRecord } from '../../net/dns/plan/record.ts';
 import type { ResolveOptions } from '../../net/dns/resolve.ts';
 import { answerConnection, answerDatagrams } from '../../net/dns/server.ts';
 import { Zone } from '../../net/dns/zone.ts';
-import type { MachineDns, NetworkConfig } from '../../net/control-channel.ts';
+import { openEgress } from '../../net/egress/egress.ts';
 import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
-import { LINK_LISTENER } from '../../net/transport/flow.ts';
-import { acceptForRelay } from '../../net/transport/relay.ts';
 import type { ServiceProxy, ServiceProxyOptions } from '../../net/services/service-proxy.ts';
 import { createSocksDialer } from '../../net/services/socks-dialer.ts';
-import { openEgress } from '../../net/egress/egress.ts';
+import { LINK_LISTENER } from '../../net/transport/flow.ts';
+import { acceptForRelay } from '../../net/transport/relay.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
 import { DNS_SERVICE_ADDRESS, EGRESS_ADDRESS } from '../../node/runtime/cluster-network.ts';
@@ -30,15 +30,15 @@ import {
   enterClusterNamespace,
 } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import {
-  namespaceSockets,
-  type NamespaceSocketsOptions,
-} from '../../node/runtime/sandbox/namespace-sockets.ts';
-import { podDialers } from '../../node/runtime/sandbox/pod-dialer.ts';
-import {
   routeToEgress,
   EGRESS_NAMESPACE,
   VXLAN_SETTINGS,
 } from '../../node/runtime/sandbox/egress-namespace.ts';
+import {
+  namespaceSockets,
+  type NamespaceSocketsOptions,
+} from '../../node/runtime/sandbox/namespace-sockets.ts';
+import { podDialers } from '../../node/runtime/sandbox/pod-dialer.ts';
 import { cachedFileReader, RESOLV_CONF } from './machine-files.ts';
 
 export interface NetworkService extends Pick<ServiceProxy, 'redirect' | 'setCarrier'> {

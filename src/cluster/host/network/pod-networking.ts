@@ -5,23 +5,23 @@ import { systemClock } from '../../../core/base/clock.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { EmbeddedOptions } from '../../embedded/embedded-options.ts';
 import { CLUSTER_DOMAIN } from '../../embedded/network.ts';
-import { DNS_SERVICE_ADDRESS, EGRESS_ADDRESS } from '../../node/runtime/cluster-network.ts';
-import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
-import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
-import { parseResolvConf } from '../../node/plan/pod-dns.ts';
-import type { TrafficByOwner, TrafficSubscriber } from '../../net/services/traffic-feeder.ts';
-import { dataDirectory } from '../directory/data-directory.ts';
+import type { LinkedPodNetwork } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
 import { KernelPolicies } from '../../net/policy/kernel-policies.ts';
 import {
   createNftServiceRules,
   type NftServiceRulesOptions,
 } from '../../net/services/kernel-traffic.ts';
-import type { LinkedPodNetwork } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
+import type { TrafficByOwner, TrafficSubscriber } from '../../net/services/traffic-feeder.ts';
+import { parseResolvConf } from '../../node/plan/pod-dns.ts';
+import { DNS_SERVICE_ADDRESS, EGRESS_ADDRESS } from '../../node/runtime/cluster-network.ts';
+import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
+import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
+import { dataDirectory } from '../directory/data-directory.ts';
+import type { HostNetworkAccess, ServeOptions } from '../lifecycle/serve-options.ts';
+import { isCurrentProgram } from '../program-path.ts';
 import { cachedFileReader, RESOLV_CONF } from './machine-files.ts';
 import { createNetworkProcessClient } from './network-process-client.ts';
 import { watchNetworkRequests } from './network-request.ts';
-import { isCurrentProgram } from '../program-path.ts';
-import type { HostNetworkAccess, ServeOptions } from '../lifecycle/serve-options.ts';
 
 export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
   readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;

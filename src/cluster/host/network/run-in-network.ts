@@ -5,18 +5,18 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { constants, hostname, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { TOOL_PATH } from '../../node/runtime/command-runner.ts';
-import { hostsFolder, resolverVariables } from '../../node/runtime/process/resolver-variables.ts';
 import { dnsFile, writePodPrograms } from '../../node/runtime/process/pod-programs.ts';
+import { hostsFolder, resolverVariables } from '../../node/runtime/process/resolver-variables.ts';
 import { enterClusterNetwork } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
+import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
+import { assertNotRootCluster } from '../lifecycle/root-cluster.ts';
 import { provideResolver } from '../resolver/provide-resolver.ts';
 import { requestNetwork } from './network-request.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { assertNotRootCluster } from '../lifecycle/root-cluster.ts';
-import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
 
 export interface RunOptions {
   readonly dataDir: string;

@@ -20,10 +20,10 @@ import {
   resolverVariables,
   writeHostsFile,
 } from '../../node/runtime/process/resolver-variables.ts';
+import { skipFor } from '../../node/runtime/skip-reasons.fixture.ts';
 import { findCompiler } from './compile-resolver.ts';
 import { installLibrary } from './install-library.ts';
 import { canProvideResolver, provideResolver } from './provide-resolver.ts';
-import { skipFor } from '../../node/runtime/skip-reasons.fixture.ts';
 
 const isLinux = process.platform === 'linux';
 const root = mkdtempSync(join(tmpdir(), 'ordinal-resolver-test-'));

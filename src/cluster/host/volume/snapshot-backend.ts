@@ -7,8 +7,8 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import type { SnapshotBackend } from '../../controllers/volumesnapshot/snapshot-backend.ts';
-import { provideDirectory, emptyVolumeSettings } from '../../node/volume/volume-directory.ts';
 import { removeCopy, type CopyVolumes } from '../../node/volume/volume-copies.ts';
+import { provideDirectory, emptyVolumeSettings } from '../../node/volume/volume-directory.ts';
 import { diskFile } from '../../node/volume/volume-disks.ts';
 
 /** `copy` is undefined where a volume's writers cannot be frozen. */

@@ -13,8 +13,8 @@ import {
   type VolumeBackend,
   type VolumeDataSource,
 } from '../../controllers/persistentvolume/volume-backend.ts';
-import type { CopyVolumes } from '../../node/volume/volume-copies.ts';
 import { unpackedDisk } from '../../node/volume/unpack-disk.ts';
+import type { CopyVolumes } from '../../node/volume/volume-copies.ts';
 import { diskFile, type VolumeDisks } from '../../node/volume/volume-disks.ts';
 import { ensureVolumeDirectory, snapshotPath } from './snapshot-backend.ts';
 

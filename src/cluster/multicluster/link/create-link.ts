@@ -5,6 +5,7 @@ import type { Secret } from '../../../core/api/generated/types.ts';
 import { isLoopback } from '../../../core/api/meta/ip-address.ts';
 import { isJsonObject, keyOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
+import type { LinkScope } from '../../../core/api/multicluster/link-scope.ts';
 import {
   clusterIdOf,
   LINK_NAMESPACE,
@@ -14,21 +15,21 @@ import {
   readLink,
   type Link,
 } from '../../../core/api/multicluster/link-secret.ts';
-import type { LinkScope } from '../../../core/api/multicluster/link-scope.ts';
-import { STATE_ANNOTATION, tunnelStateOf } from '../../../core/api/multicluster/link-tunnel.ts';
-import type {
-  LinkTunnel,
-  TunnelAddress,
-  TunnelState,
+import {
+  STATE_ANNOTATION,
+  tunnelStateOf,
+  type LinkTunnel,
+  type TunnelAddress,
+  type TunnelState,
 } from '../../../core/api/multicluster/link-tunnel.ts';
 import { serviceExports } from '../../../core/api/multicluster/service-resources.ts';
 import { LINK_NUMBER_MAX } from '../../../core/api/multicluster/stand-ins.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
 import { namespaces, nodes, pods, secrets } from '../../../core/api/resources.ts';
-import { issuePeer, makeAuthority } from '../../../core/pki/certificate-authority.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { issuePeer, makeAuthority } from '../../../core/pki/certificate-authority.ts';
 import { checkScope, createLinkAccount, grantedScope, waitForSecret } from './link-account.ts';
 import { podRanges, sharedRange } from './plan/pod-networks.ts';
 

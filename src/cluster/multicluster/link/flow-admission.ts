@@ -6,8 +6,8 @@ import { networkPolicies } from '../../../core/api/other-resources.ts';
 import { endpointSlices, pods, services } from '../../../core/api/resources.ts';
 import type { InformerFactory } from '../../../core/client/informer.ts';
 import type { Flow } from '../../net/transport/flow.ts';
-import { admitFlow, type ExportedEndpoint } from './plan/admit-flow.ts';
 import type { FlowAdmissionResult } from './link-transport.ts';
+import { admitFlow, type ExportedEndpoint } from './plan/admit-flow.ts';
 
 const BY_ADDRESS = 'link-address';
 

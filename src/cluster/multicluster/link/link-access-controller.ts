@@ -5,8 +5,8 @@ import { clusterRoleBindings, namespaces } from '../../../core/api/resources.ts'
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { syncLinkBindings } from './link-bindings.ts';
 import { watchMapped, watchObjects } from '../../../core/client/watches.ts';
+import { syncLinkBindings } from './link-bindings.ts';
 
 export function createLinkAccessController(context: ControllerContext): Runnable {
   const { client, informers, clock, logger, metrics } = context;

@@ -7,11 +7,12 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import {
   isProtectedNamespace,
+  linkScopeText,
   SCOPE_ANNOTATION,
   scopeOf,
-  linkScopeText,
+  setsRoleName,
+  type LinkScope,
 } from '../../../core/api/multicluster/link-scope.ts';
-import { setsRoleName, type LinkScope } from '../../../core/api/multicluster/link-scope.ts';
 import {
   clusterIdOf,
   LINK_LABEL,

@@ -11,10 +11,17 @@ import type {
   ClusterSetPeer,
   ExportedService,
 } from '../../../core/api/multicluster/exported-service.ts';
-import { clusterIdOf, LINK_SECRETS, readLink } from '../../../core/api/multicluster/link-secret.ts';
-import type { Link } from '../../../core/api/multicluster/link-secret.ts';
-import { STATE_ANNOTATION, tunnelStateOf } from '../../../core/api/multicluster/link-tunnel.ts';
-import type { LinkTunnel } from '../../../core/api/multicluster/link-tunnel.ts';
+import {
+  clusterIdOf,
+  LINK_SECRETS,
+  readLink,
+  type Link,
+} from '../../../core/api/multicluster/link-secret.ts';
+import {
+  STATE_ANNOTATION,
+  tunnelStateOf,
+  type LinkTunnel,
+} from '../../../core/api/multicluster/link-tunnel.ts';
 import {
   assignLinkedPodNetworks,
   type LinkedPodNetworkMapping,
@@ -27,18 +34,18 @@ import { createController } from '../../../core/client/controller.ts';
 import type { Informer } from '../../../core/client/informer.ts';
 import { watchObjects } from '../../../core/client/watches.ts';
 import type { Flow } from '../../net/transport/flow.ts';
-import {
-  translatePeerExports,
-  readPeerAnnouncement,
-  type PeerAnnouncement,
-} from './plan/peer-exports.ts';
+import { createFlowAdmission } from './flow-admission.ts';
 import type {
   FlowAdmissionResult,
   LinkTransport,
   Tunnel,
   TunnelOptions,
 } from './link-transport.ts';
-import { createFlowAdmission } from './flow-admission.ts';
+import {
+  translatePeerExports,
+  readPeerAnnouncement,
+  type PeerAnnouncement,
+} from './plan/peer-exports.ts';
 
 export interface LinkControllerOptions extends Pick<TunnelOptions, 'api'> {
   readonly carrier: LinkTransport;

@@ -1,13 +1,13 @@
 // The links of a cluster with their states, and without their keys.
 import { keyOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
-import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
-import { listAll } from '../../../core/client/list-all.ts';
 import { LINK_SECRETS, readLink } from '../../../core/api/multicluster/link-secret.ts';
 import { tunnelStateOf, type TunnelAddress } from '../../../core/api/multicluster/link-tunnel.ts';
 import type { LinkedPodNetworkMapping } from '../../../core/api/multicluster/stand-ins.ts';
+import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { secrets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { listAll } from '../../../core/client/list-all.ts';
 
 export interface ListedLink {
   readonly name: string;

@@ -8,8 +8,8 @@ import {
   nameOf,
   namespaceOf,
   splitKey,
+  type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ClusterSet } from '../../../core/api/multicluster/exported-service.ts';
 import {
@@ -21,8 +21,8 @@ import {
 } from '../../../core/api/multicluster/service-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { endpointSlices, namespaces, services } from '../../../core/api/resources.ts';
-import type { Runnable } from '../../../core/base/runnable.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext, Watch } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { watchMapped, watchObjects } from '../../../core/client/watches.ts';

@@ -10,8 +10,8 @@ import { createClient } from '../../../core/client/create-client.ts';
 import { createInformerFactory } from '../../../core/client/informer-factory.ts';
 import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
-import { Zone } from './zone.ts';
 import { syncZoneRecords } from './zone-feeder.ts';
+import { Zone } from './zone.ts';
 
 const namespace = 'shop';
 const NAME = 'nginx.shop.svc.cluster.local';

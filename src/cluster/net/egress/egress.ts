@@ -4,9 +4,15 @@ import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import type { Server, Socket } from 'node:net';
 import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
+import {
+  createServiceProxy,
+  type ServiceProxy,
+  type ServiceProxyOptions,
+} from '../services/service-proxy.ts';
 import { dialFirst } from '../transport/dial.ts';
-import { LinkedEgress } from './linked-egress.ts';
 import { createEgressListeners } from './egress-listeners.ts';
+import { LinkedEgress } from './linked-egress.ts';
+import { openVxlanSocket, type VxlanAddresses } from './packet-socket.ts';
 import { isSyn } from './packet.ts';
 import {
   decideEgressAccess,
@@ -15,14 +21,8 @@ import {
   type AccessDecision,
   type Destination,
 } from './plan/access.ts';
-import {
-  createServiceProxy,
-  type ServiceProxy,
-  type ServiceProxyOptions,
-} from '../services/service-proxy.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
 import { createUdpGateway } from './udp-gateway.ts';
-import { openVxlanSocket, type VxlanAddresses } from './packet-socket.ts';
 
 export interface EgressOptions extends Pick<
   ServiceProxyOptions,

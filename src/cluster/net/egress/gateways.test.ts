@@ -6,10 +6,10 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { dialFirst } from '../transport/dial.ts';
-import { datagram, TEST_ENDPOINTS, synPacket, expectPacket } from './testing/packet-builder.ts';
 import { datagramOf, isSyn, ICMP_UNREACHABLE_CODES } from './packet.ts';
 import type { AccessDecision, EgressDecision } from './plan/access.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
+import { datagram, TEST_ENDPOINTS, synPacket, expectPacket } from './testing/packet-builder.ts';
 import { createUdpGateway } from './udp-gateway.ts';
 
 const LOOPBACK: AccessDecision = { kind: 'connect', addresses: ['127.0.0.1'] };

@@ -2,9 +2,9 @@
 import type { Socket } from 'node:net';
 import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { readMessages, withLengthPrefix } from '../dns/tcp-messages.ts';
-import { datagramOf, udpHeader, type Packet } from './packet.ts';
-import type { VxlanSocket } from './packet-socket.ts';
 import { requestFlow, errorWithCode, type Flow } from '../transport/flow.ts';
+import type { VxlanSocket } from './packet-socket.ts';
+import { datagramOf, udpHeader, type Packet } from './packet.ts';
 
 export interface LinkedEgressOptions {
   readonly clock: Clock;

@@ -2,14 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../core/base/random.ts';
 import { FragmentReassembler } from './fragments.ts';
 import {
-  datagram,
-  TEST_ENDPOINTS,
-  synPacket,
-  hasValidChecksum,
-  hasValidTcpChecksum,
-  expectPacket,
-} from './testing/packet-builder.ts';
-import {
   datagramOf,
   finishChecksum,
   isSyn,
@@ -17,6 +9,14 @@ import {
   resetPacket,
   icmpUnreachablePacket,
 } from './packet.ts';
+import {
+  datagram,
+  TEST_ENDPOINTS,
+  synPacket,
+  hasValidChecksum,
+  hasValidTcpChecksum,
+  expectPacket,
+} from './testing/packet-builder.ts';
 
 describe('packets', () => {
   test('a UDP datagram is unchanged by encoding and parsing', () => {

@@ -3,10 +3,10 @@
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import { finishChecksum, resetPacket, icmpUnreachablePacket, type Packet } from './packet.ts';
-import type { EgressDecision, Destination } from './plan/access.ts';
 import { acceptForRelay, relay } from '../transport/relay.ts';
 import type { VxlanSocket } from './packet-socket.ts';
+import { finishChecksum, resetPacket, icmpUnreachablePacket, type Packet } from './packet.ts';
+import type { EgressDecision, Destination } from './plan/access.ts';
 
 export interface TcpGatewayOptions {
   readonly wire: Pick<VxlanSocket, 'send'>;

@@ -3,9 +3,9 @@
 import type { Socket } from 'node:dgram';
 import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
+import type { VxlanSocket } from './packet-socket.ts';
 import { datagramOf, udpHeader, icmpUnreachablePacket, type Packet } from './packet.ts';
 import type { AccessDecision, Destination } from './plan/access.ts';
-import type { VxlanSocket } from './packet-socket.ts';
 
 export interface UdpGatewayOptions {
   readonly wire: Pick<VxlanSocket, 'send'>;

@@ -1,10 +1,10 @@
 // Manages the host ports of Ingresses and Gateways. A port that the user did not specify is opened
 // when the first Ingress or Gateway is created, and is released if a pod needs that port.
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
+import type { PortMapping } from '../services/plan/map-ports.ts';
 import type { RequestListener } from './plan/change-request.ts';
 import { LOOPBACK, type PortPlan } from './plan/plan-ports.ts';
 import { SCHEMES, candidatePorts, type Scheme } from './plan/routes.ts';
-import type { PortMapping } from '../services/plan/map-ports.ts';
 
 export type ListenerPorts = RequestListener['ports'];
 

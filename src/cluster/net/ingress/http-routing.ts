@@ -12,20 +12,20 @@ import { GATEWAY_CONTROLLER, isOwnIngress } from '../../../core/api/networking/o
 import { ingressClasses, ingresses } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
-import type { Runnable } from '../../../core/base/runnable.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext, Watch } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import { watchMapped } from '../../../core/client/watches.ts';
-import { oldestFirst } from './plan/routing-lookups.ts';
-import { gatewayPorts, sharedPortRoutes } from './plan/plan-ports.ts';
+import { HttpListeners, type PortListenersOptions, type ListenerPorts } from './http-listeners.ts';
 import { planGateways } from './plan/plan-gateways.ts';
 import { planIngress } from './plan/plan-ingress.ts';
-import { HttpListeners, type PortListenersOptions, type ListenerPorts } from './http-listeners.ts';
+import { gatewayPorts, sharedPortRoutes } from './plan/plan-ports.ts';
+import { oldestFirst } from './plan/routing-lookups.ts';
+import { ReconcileThrottle } from './reconcile-throttle.ts';
 import { createRoutingLookupReader, type RoutingLookupReader } from './routing-lookup-reader.ts';
 import { StatusWriter, type ServedRoutes } from './status-writer.ts';
-import { ReconcileThrottle } from './reconcile-throttle.ts';
 
 export interface HttpRoutingOptions extends PortListenersOptions {
   /** For a cluster in a container, the ports that are in use on the host. */

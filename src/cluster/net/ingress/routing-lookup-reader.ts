@@ -15,9 +15,9 @@ import {
 import type { Watch } from '../../../core/client/controller-context.ts';
 import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
 import { watchMapped } from '../../../core/client/watches.ts';
-import type { RoutingLookups } from './plan/routing-lookups.ts';
-import { portsOfPod, targetPorts } from './plan/plan-ports.ts';
 import { mappedPort, type PortMapping } from '../services/plan/map-ports.ts';
+import { portsOfPod, targetPorts } from './plan/plan-ports.ts';
+import type { RoutingLookups } from './plan/routing-lookups.ts';
 
 export interface RoutingLookupReader {
   readonly watches: readonly Watch[];

@@ -15,7 +15,6 @@ import { ingresses } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
-import type { RoutingProblem } from './plan/routing-lookups.ts';
 import type { AttachedRoute, GatewayPlan } from './plan/plan-gateways.ts';
 import type { IngressPlan } from './plan/plan-ingress.ts';
 import {
@@ -26,6 +25,7 @@ import {
   hostUrlsText,
   type ListenerState,
 } from './plan/plan-status.ts';
+import type { RoutingProblem } from './plan/routing-lookups.ts';
 
 export interface ServedRoutes {
   readonly ingresses: readonly IngressPlan[];

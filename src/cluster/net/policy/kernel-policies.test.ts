@@ -14,7 +14,6 @@ import {
   type CommandRunner,
 } from '../../node/runtime/command-runner.ts';
 import type { PodRecord } from '../../node/runtime/records.ts';
-import { temporaryDirectory } from '../../node/runtime/testing/runtime-test-kit.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,
@@ -22,10 +21,11 @@ import {
 } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { createPodNamespaces, podNamespaces } from '../../node/runtime/sandbox/pod-network.ts';
 import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
+import { temporaryDirectory } from '../../node/runtime/testing/runtime-test-kit.ts';
+import { KernelPolicies } from './kernel-policies.ts';
 import { NO_POLICY_RULES } from './plan/nft-policies.ts';
 import { planPolicies } from './plan/plan-policies.ts';
 import { POLICY_PODS, snapshotOf, testPolicy } from './plan/policies.fixture.ts';
-import { KernelPolicies } from './kernel-policies.ts';
 
 let dir = '';
 let clock: ManualClock;

@@ -11,9 +11,9 @@ import {
   EGRESS_ADDRESS,
 } from '../../node/runtime/cluster-network.ts';
 import { runOrThrow, type CommandRunner } from '../../node/runtime/command-runner.ts';
+import type { PolicyEnforcer } from './network-policy-controller.ts';
 import { BRIDGE_RULES, NO_POLICY_RULES, nftPolicies } from './plan/nft-policies.ts';
 import type { PolicyPlan } from './plan/plan-policies.ts';
-import type { PolicyEnforcer } from './network-policy-controller.ts';
 
 export interface KernelPoliciesOptions {
   /** Runs commands in the cluster namespace. */

@@ -11,13 +11,13 @@ import { createClient } from '../../../core/client/create-client.ts';
 import { createInformerFactory } from '../../../core/client/informer-factory.ts';
 import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
-import type { PolicyPlan } from './plan/plan-policies.ts';
-import { testPod, testPolicy } from './plan/policies.fixture.ts';
-import { NOT_ENFORCED_ANNOTATION } from './plan/policy-meaning.ts';
 import {
   createNetworkPolicyController,
   type NetworkPolicyController,
 } from './network-policy-controller.ts';
+import type { PolicyPlan } from './plan/plan-policies.ts';
+import { testPod, testPolicy } from './plan/policies.fixture.ts';
+import { NOT_ENFORCED_ANNOTATION } from './plan/policy-meaning.ts';
 
 const WALL = { namespace: 'x', name: 'wall' };
 let client: Client;

@@ -1,10 +1,10 @@
 // Proxies UDP from Service and host addresses to pods. Each flow gets its own source port, which
 // routes the replies back.
 import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
-import type { TargetEndpoint } from './plan/traffic.ts';
-import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
-import { isSameTarget } from './service-table.ts';
 import type { VxlanSocket } from '../egress/packet-socket.ts';
+import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
+import type { TargetEndpoint } from './plan/traffic.ts';
+import { isSameTarget } from './service-table.ts';
 
 export interface IncomingDatagram {
   /** Identifies the client and the address that it sent to. */

@@ -5,19 +5,19 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { silentLogger } from '../../../core/base/logger.ts';
+import { installSyscallRunner } from '../../node/runtime/caller-file.ts';
 import { commandRunner, type CommandRunner } from '../../node/runtime/command-runner.ts';
-import { temporaryDirectory } from '../../node/runtime/testing/runtime-test-kit.ts';
+import type { PodRecord } from '../../node/runtime/records.ts';
 import {
   clusterNamespaceCommand,
   enterClusterNamespace,
   removeClusterNamespace,
 } from '../../node/runtime/sandbox/cluster-namespace.ts';
-import { installSyscallRunner } from '../../node/runtime/caller-file.ts';
 import { createPodNamespaces, podNamespaces } from '../../node/runtime/sandbox/pod-network.ts';
 import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
-import type { PodRecord } from '../../node/runtime/records.ts';
-import type { PortTraffic, TrafficPlan } from './plan/traffic.ts';
+import { temporaryDirectory } from '../../node/runtime/testing/runtime-test-kit.ts';
 import { createNftServiceRules, type NftServiceRules } from './kernel-traffic.ts';
+import type { PortTraffic, TrafficPlan } from './plan/traffic.ts';
 
 const { refusal, rootless } = await probeSandbox();
 const hasNft = spawnSync('nft', ['--version']).status === 0;

@@ -3,14 +3,14 @@
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
-import { NO_TRAFFIC, type PortTraffic, type TrafficPlan } from './plan/traffic.ts';
+import type { Destination } from '../egress/plan/access.ts';
 import {
   serveConnections,
   serveDatagrams,
   type Datagram,
   type ListenerSockets,
 } from './listener-sockets.ts';
-import type { Destination } from '../egress/plan/access.ts';
+import { NO_TRAFFIC, type PortTraffic, type TrafficPlan } from './plan/traffic.ts';
 
 export interface PortListenersOptions {
   readonly clock: Clock;

@@ -7,8 +7,8 @@ import { pods, services } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { watchObjects } from '../../../core/client/watches.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
+import { watchObjects } from '../../../core/client/watches.ts';
 import { balancerAddress } from './plan/plan-service.ts';
 import type { PortReport } from './traffic-feeder.ts';
 

@@ -2,11 +2,11 @@
 // host's loopback interface to the pods. The pods' programs open all other host ports themselves.
 import { systemClock } from '../../../core/base/clock.ts';
 import { systemRandom } from '../../../core/base/random.ts';
+import type { PolicyEnforcer } from '../policy/network-policy-controller.ts';
 import { dialFirst } from '../transport/dial.ts';
 import { machineSockets } from './listener-sockets.ts';
-import { createServiceProxy } from './service-proxy.ts';
 import { trafficForProcessRuntime } from './plan/process-traffic.ts';
-import type { PolicyEnforcer } from '../policy/network-policy-controller.ts';
+import { createServiceProxy } from './service-proxy.ts';
 import type { PortReport, TrafficSubscriber } from './traffic-feeder.ts';
 
 export const NO_POLICY_ENFORCER: PolicyEnforcer = {

@@ -5,11 +5,11 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { seededRandom } from '../../../core/base/random.ts';
-import type { PortTraffic, TrafficPlan } from './plan/traffic.ts';
-import { dialFirst } from '../transport/dial.ts';
-import { datagram, expectPacket } from '../egress/testing/packet-builder.ts';
 import { datagramOf } from '../egress/packet.ts';
+import { datagram, expectPacket } from '../egress/testing/packet-builder.ts';
+import { dialFirst } from '../transport/dial.ts';
 import { machineSockets } from './listener-sockets.ts';
+import type { PortTraffic, TrafficPlan } from './plan/traffic.ts';
 import { createServiceProxy, type ServiceProxy } from './service-proxy.ts';
 
 const OWNER = 'Service shop/web';

@@ -4,16 +4,16 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
-import { allEndpointsOf, NO_TRAFFIC, type PortTraffic, type TrafficPlan } from './plan/traffic.ts';
-import type { TrafficByOwner } from './traffic-feeder.ts';
-import { ClusterDatagrams } from './cluster-datagrams.ts';
-import { machineSockets, type Datagram, type ListenerSockets } from './listener-sockets.ts';
-import { PortListeners, type PortListenersOptions } from './port-listeners.ts';
+import type { VxlanSocket } from '../egress/packet-socket.ts';
 import { datagramOf, udpHeader, icmpUnreachablePacket, type Packet } from '../egress/packet.ts';
 import type { EgressDecision, Destination } from '../egress/plan/access.ts';
 import { acceptForRelay, relay } from '../transport/relay.ts';
+import { ClusterDatagrams } from './cluster-datagrams.ts';
+import { machineSockets, type Datagram, type ListenerSockets } from './listener-sockets.ts';
+import { allEndpointsOf, NO_TRAFFIC, type PortTraffic, type TrafficPlan } from './plan/traffic.ts';
+import { PortListeners, type PortListenersOptions } from './port-listeners.ts';
 import { ServiceTable } from './service-table.ts';
-import type { VxlanSocket } from '../egress/packet-socket.ts';
+import type { TrafficByOwner } from './traffic-feeder.ts';
 
 export interface ServiceProxyOptions extends Pick<PortListenersOptions, 'report'> {
   readonly clock: Clock;

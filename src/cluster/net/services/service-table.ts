@@ -2,8 +2,8 @@
 import { inNetwork } from '../../../core/api/meta/ip-address.ts';
 import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
-import type { PortTraffic, TargetEndpoint, TrafficPlan } from './plan/traffic.ts';
 import type { Destination } from '../egress/plan/access.ts';
+import type { PortTraffic, TargetEndpoint, TrafficPlan } from './plan/traffic.ts';
 
 /** The limit of session affinity entries. The longest idle client is evicted. */
 const CLIENTS_MAX = 10_000;

@@ -1,7 +1,15 @@
 // Carries many connections over one, as HTTP/2 streams with their own flow control.
-import { connect, constants, createServer } from 'node:http2';
-import type { ClientHttp2Session, ClientHttp2Stream, Http2Session } from 'node:http2';
-import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import {
+  connect,
+  constants,
+  createServer,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  type Http2Session,
+  type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../core/base/clock.ts';
 import { registerAbort } from './flow.ts';

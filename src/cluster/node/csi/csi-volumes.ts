@@ -20,8 +20,8 @@ import {
 } from '../plan/csi-volume.ts';
 import { podDirectories } from '../pod-directories.ts';
 import type { PodEvents } from '../pod-events.ts';
-import type { ObjectReader } from '../volume/object-reader.ts';
 import { KeyedQueue } from '../volume/keyed-queue.ts';
+import type { ObjectReader } from '../volume/object-reader.ts';
 import { VolumeError } from '../volume/volume-error.ts';
 import { CAPABILITY, NODE_UNPUBLISH_VOLUME, NODE_UNSTAGE_VOLUME } from './csi-messages.ts';
 import {

@@ -9,7 +9,6 @@ import type {
   PersistentVolumeSpec,
   PodSpec,
 } from '../../../core/api/generated/types.ts';
-import { attachmentName } from '../../../core/api/storage/csi-volume.ts';
 import { csiDrivers, csiNodes, volumeAttachments } from '../../../core/api/other-resources.ts';
 import {
   events,
@@ -19,6 +18,7 @@ import {
   pods,
   secrets,
 } from '../../../core/api/resources.ts';
+import { attachmentName } from '../../../core/api/storage/csi-volume.ts';
 import { KUBELET_DIRECTORY, pathOnMachine } from '../kubelet-directory.ts';
 import {
   AgentHarness,

@@ -2,10 +2,10 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { backoffMs } from '../../../core/base/pure/backoff.ts';
 import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { backoffMs } from '../../../core/base/pure/backoff.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import { pathOnMachine, PLUGIN_REGISTRY, PLUGINS } from '../kubelet-directory.ts';
 import { applyLatestOnly } from '../runtime/apply-latest-only.ts';

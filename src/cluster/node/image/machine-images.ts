@@ -4,6 +4,7 @@ import type { Secret } from '../../../core/api/generated/types.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { ImageFailure, type PullProgress } from './image-service.ts';
+import { linuxPlatform } from './platform.ts';
 import { pullImage } from './pull-image.ts';
 import { createRegistryClient } from './registry/client.ts';
 import {
@@ -12,7 +13,6 @@ import {
   secretKeyring,
   userKeyring,
 } from './registry/credentials.ts';
-import { linuxPlatform } from './platform.ts';
 import { loadRegistries } from './registry/load-registries.ts';
 import { ImagePullError } from './registry/pull-error.ts';
 import type { StoredImage } from './store/image-records.ts';

@@ -1,9 +1,9 @@
 // Pulls one image into the store: resolves its manifest at the registry, downloads and unpacks the
 // missing layers, and names the image.
-import type { Keyring } from './registry/credentials.ts';
-import type { RegistryClient } from './registry/client.ts';
 import type { Platform } from './platform.ts';
 import { formatReference, parseImageReference, repositoryName } from './reference.ts';
+import type { RegistryClient } from './registry/client.ts';
+import type { Keyring } from './registry/credentials.ts';
 import { parseImageConfig } from './store/image-config.ts';
 import type { StoredImage } from './store/image-records.ts';
 import type { ImageStore } from './store/image-store.ts';

@@ -1,6 +1,5 @@
 // The files of one container log: the current one and those rotated away (`.1` is the youngest).
-import { open } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, type FileHandle } from 'node:fs/promises';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 
 export interface LogFile {

@@ -5,8 +5,7 @@ import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import type { LogOptions } from '../../../core/base/node-connection.ts';
-import { closeLogFiles, openLogFiles, tailStart } from './log-files.ts';
-import type { LogFile } from './log-files.ts';
+import { closeLogFiles, openLogFiles, tailStart, type LogFile } from './log-files.ts';
 import { LogLines } from './log-lines.ts';
 
 export interface LogSource {

@@ -1,15 +1,16 @@
 // Collects the actions of one plan, container by container.
 import type { Container } from '../../../core/api/generated/types.ts';
-import { NO_ACTIONS, earliest } from './pod-actions.ts';
-import type {
-  ContainerResize,
-  ContainerStart,
-  ContainerStop,
-  ContainerWait,
-  ImagePull,
-  PodActions,
-} from './pod-actions.ts';
 import { decideStart } from './plan-restart.ts';
+import {
+  earliest,
+  NO_ACTIONS,
+  type ContainerResize,
+  type ContainerStart,
+  type ContainerStop,
+  type ContainerWait,
+  type ImagePull,
+  type PodActions,
+} from './pod-actions.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 
 export class ActionList {

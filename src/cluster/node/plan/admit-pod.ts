@@ -2,8 +2,7 @@
 import { safeSysctls, sysctlName } from '../../../core/api/core/pod/safe-sysctls.ts';
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { parseQuantity, quantityMillis } from '../../../core/api/meta/quantity.ts';
-import type { PodFailure } from './pod-snapshot.ts';
-import { isSidecar } from './pod-snapshot.ts';
+import { isSidecar, type PodFailure } from './pod-snapshot.ts';
 
 const RESOURCES = ['cpu', 'memory', 'ephemeral-storage'] as const;
 

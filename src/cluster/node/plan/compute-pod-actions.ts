@@ -2,19 +2,23 @@
 // carries the actions out and asks again whenever something has changed.
 import type { Container } from '../../../core/api/generated/types.ts';
 import { ActionList } from './action-list.ts';
-import { deadlineOf } from './update-pod-admission.ts';
-import { planTermination } from './plan-termination.ts';
 import { planInit } from './plan-init.ts';
 import { planRunningContainer } from './plan-running.ts';
-import { NO_ACTIONS, earliest } from './pod-actions.ts';
-import type { PodActions } from './pod-actions.ts';
-import { newestContainer, monotonicTimeOf, type ContainerView } from './pod-snapshot.ts';
-import type { PodSnapshot, SandboxView } from './pod-snapshot.ts';
+import { planTermination } from './plan-termination.ts';
+import { earliest, NO_ACTIONS, type PodActions } from './pod-actions.ts';
+import {
+  monotonicTimeOf,
+  newestContainer,
+  type ContainerView,
+  type PodSnapshot,
+  type SandboxView,
+} from './pod-snapshot.ts';
 import {
   shouldRestart,
   supersededRunningContainers,
   withSupersededAttempts,
 } from './restart-rules.ts';
+import { deadlineOf } from './update-pod-admission.ts';
 
 /** True for a pod that must not run (any more), whatever its containers do. */
 function mustEnd({ pod, gone, verdict }: PodSnapshot): boolean {

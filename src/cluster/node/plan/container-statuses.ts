@@ -1,5 +1,6 @@
 // Computes the API status of each container from the runtime's state and the previously reported
 // status.
+import { HOST_IMAGE } from '../../../core/api/core/pod/host-programs.ts';
 import type {
   Container,
   ContainerState,
@@ -9,11 +10,16 @@ import type {
   PodStatus,
 } from '../../../core/api/generated/types.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { isSidecar, newestContainer, previousContainer, monotonicTimeOf } from './pod-snapshot.ts';
-import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerWait } from './pod-actions.ts';
+import {
+  isSidecar,
+  monotonicTimeOf,
+  newestContainer,
+  previousContainer,
+  type ContainerView,
+  type PodSnapshot,
+} from './pod-snapshot.ts';
 import { RESTARTING_ALL, shouldRestart } from './restart-rules.ts';
-import { HOST_IMAGE } from '../../../core/api/core/pod/host-programs.ts';
 
 const INITIALIZING = 'PodInitializing';
 const CREATING = 'ContainerCreating';

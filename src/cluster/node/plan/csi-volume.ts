@@ -9,8 +9,8 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
-import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { sha256, type CsiIdentity } from '../../../core/api/storage/csi-volume.ts';
+import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 
 export interface CsiVolume extends CsiIdentity {
   /** The name of the PersistentVolume, or of the inline volume. */

@@ -3,16 +3,16 @@
 // change.
 import type { Container, Pod, PodStatus } from '../../../core/api/generated/types.ts';
 import { computePodActions } from './compute-pod-actions.ts';
+import { earliest, type PodActions } from './pod-actions.ts';
+import { allContainers, monotonicTimeOf, type PodSnapshot } from './pod-snapshot.ts';
+import { podStatus } from './pod-status.ts';
+import { withAllocation } from './resize.ts';
 import {
   updatePodAdmission,
   type PodAdmission,
   type PodAdmissionInput,
   type PodEvent,
 } from './update-pod-admission.ts';
-import { earliest, type PodActions } from './pod-actions.ts';
-import { allContainers, monotonicTimeOf, type PodSnapshot } from './pod-snapshot.ts';
-import { podStatus } from './pod-status.ts';
-import { withAllocation } from './resize.ts';
 
 export interface PodView extends PodAdmissionInput {
   readonly grant: PodAdmission;

@@ -11,8 +11,7 @@ import type {
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import { envFileValue } from './env-file.ts';
 import { expandVariables } from './expand-variables.ts';
-import { fieldValue, resourceValue } from './field-ref.ts';
-import type { DownwardApiValues } from './field-ref.ts';
+import { fieldValue, resourceValue, type DownwardApiValues } from './field-ref.ts';
 
 /** The pod's configuration refers to something that is not there; `message` is for the user. */
 export class ConfigError extends Error {

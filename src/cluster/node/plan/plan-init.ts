@@ -2,8 +2,12 @@
 import type { Container } from '../../../core/api/generated/types.ts';
 import type { ActionList } from './action-list.ts';
 import { planRunningContainer } from './plan-running.ts';
-import { isSidecar, newestContainer } from './pod-snapshot.ts';
-import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
+import {
+  isSidecar,
+  newestContainer,
+  type ContainerView,
+  type PodSnapshot,
+} from './pod-snapshot.ts';
 import { shouldRestart } from './restart-rules.ts';
 
 /** `done`: the other containers may start. `failed`: they never will. */

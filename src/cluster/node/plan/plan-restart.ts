@@ -1,9 +1,8 @@
 // Decides whether and when to start or restart a container that is not running.
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { goDurationText } from '../../../core/api/meta/go-duration.ts';
-import { newestContainer, podLogName, monotonicTimeOf } from './pod-snapshot.ts';
-import type { PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerStart, ContainerWait } from './pod-actions.ts';
+import { monotonicTimeOf, newestContainer, podLogName, type PodSnapshot } from './pod-snapshot.ts';
 import { decideRestart } from './restart-backoff.ts';
 
 /** The message of a container that waits in CrashLoopBackOff. */

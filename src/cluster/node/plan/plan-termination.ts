@@ -1,9 +1,7 @@
 // How a pod ends: its containers first, then its sidecars one by one in reverse order, then the
 // sandbox.
-import { isSidecar } from './pod-snapshot.ts';
-import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
-import { NO_ACTIONS } from './pod-actions.ts';
-import type { ContainerStop, PodActions } from './pod-actions.ts';
+import { NO_ACTIONS, type ContainerStop, type PodActions } from './pod-actions.ts';
+import { isSidecar, type ContainerView, type PodSnapshot } from './pod-snapshot.ts';
 
 /** The event message for a container that is stopped because its pod terminates. */
 function stoppingMessage(name: string): string {

@@ -1,16 +1,14 @@
 // The conditions a kubelet keeps on a pod; conditions of other types are left as they are.
+import { TERMINATION_BY_KUBELET } from '../../../core/api/core/node/node-shutdown.ts';
 import type {
   ContainerStatus,
   PodCondition,
   PodSpec,
   PodStatus,
 } from '../../../core/api/generated/types.ts';
-import { TERMINATION_BY_KUBELET } from '../../../core/api/core/node/node-shutdown.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { hasRegularContainerStarted } from './pod-phase.ts';
-import type { PodPhase } from './pod-phase.ts';
-import { isSidecar } from './pod-snapshot.ts';
-import type { PodFailure } from './pod-snapshot.ts';
+import { hasRegularContainerStarted, type PodPhase } from './pod-phase.ts';
+import { isSidecar, type PodFailure } from './pod-snapshot.ts';
 import { containersThatRestartAll } from './restart-rules.ts';
 
 export interface ConditionsInput {

@@ -1,9 +1,8 @@
 // The status of a pod as the API shows it.
 import { describe, expect, test } from 'vitest';
 import type { Container, Pod, PodSpec, PodStatus } from '../../../core/api/generated/types.ts';
-import { podStatus } from './pod-status.ts';
-import type { StatusInput } from './pod-status.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
+import { podStatus, type StatusInput } from './pod-status.ts';
 
 const NOW = Date.UTC(2026, 0, 1, 12);
 const EARLIER = '2026-01-01T11:00:00Z';

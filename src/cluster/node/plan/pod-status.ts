@@ -2,16 +2,13 @@
 import type { PodStatus } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { containerStatuses } from './container-statuses.ts';
-import type { StatusInput } from './container-statuses.ts';
-import { EVICTED } from './storage-limits.ts';
+import { containerStatuses, type StatusInput } from './container-statuses.ts';
 import { podConditions } from './pod-conditions.ts';
-import { podPhase } from './pod-phase.ts';
-import type { PodPhase } from './pod-phase.ts';
-import { newestContainer } from './pod-snapshot.ts';
-import type { PodSnapshot } from './pod-snapshot.ts';
+import { podPhase, type PodPhase } from './pod-phase.ts';
+import { newestContainer, type PodSnapshot } from './pod-snapshot.ts';
 import { resizeActionFor } from './resize.ts';
 import { supersededRunningContainers, withSupersededAttempts } from './restart-rules.ts';
+import { EVICTED } from './storage-limits.ts';
 
 export type { StatusInput } from './container-statuses.ts';
 

@@ -1,6 +1,6 @@
 // In-place resizing: compares the resources of running containers with those allocated to them.
-import type { Container, Pod, ResourceRequirements } from '../../../core/api/generated/types.ts';
 import { resizeNeedsRestart } from '../../../core/api/core/pod/resize-rules.ts';
+import type { Container, Pod, ResourceRequirements } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { ContainerView } from './pod-snapshot.ts';
 

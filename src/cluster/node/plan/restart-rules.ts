@@ -1,7 +1,11 @@
 // Decides from restart policies and restart rules what follows a container's exit.
 import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
-import { isSidecar, newestContainer } from './pod-snapshot.ts';
-import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
+import {
+  isSidecar,
+  newestContainer,
+  type ContainerView,
+  type PodSnapshot,
+} from './pod-snapshot.ts';
 
 const RESTART_ALL = 'RestartAllContainers';
 /** The waiting reason of a container that was stopped by a RestartAllContainers rule. */

@@ -3,8 +3,7 @@ import { connect } from 'node:net';
 import { protoIntegerField, protoMessageCodec, protoStringField } from '../grpc/message-codec.ts';
 import { callUnary, GRPC, GrpcError } from '../grpc/unary-call.ts';
 import { sourceAddressOption, type HttpRequestOptions } from './http-request.ts';
-import { failedProbe, SUCCEEDED } from './probe-outcome.ts';
-import type { ProbeOutcome } from './probe-outcome.ts';
+import { failedProbe, SUCCEEDED, type ProbeOutcome } from './probe-outcome.ts';
 
 const CHECK = {
   path: '/grpc.health.v1.Health/Check',

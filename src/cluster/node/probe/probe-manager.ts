@@ -5,10 +5,8 @@ import type { ProbeCount } from '../../../core/base/node-connection.ts';
 import type { ProbedContainer } from '../plan/decide-pod.ts';
 import type { ProbeResults } from '../plan/pod-snapshot.ts';
 import type { PodEvents } from '../pod-events.ts';
-import { ProbeWorker } from './probe-worker.ts';
-import type { ProbeKind } from './probe-worker.ts';
-import { runProbe } from './run-probe.ts';
-import type { ProbeDependencies } from './run-probe.ts';
+import { ProbeWorker, type ProbeKind } from './probe-worker.ts';
+import { runProbe, type ProbeDependencies } from './run-probe.ts';
 
 export interface ProbeManager {
   /**

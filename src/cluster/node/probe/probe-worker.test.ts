@@ -3,8 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Probe } from '../../../core/api/generated/types.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { SUCCEEDED, failedProbe } from './probe-outcome.ts';
-import { ProbeWorker } from './probe-worker.ts';
-import type { ProbeKind } from './probe-worker.ts';
+import { ProbeWorker, type ProbeKind } from './probe-worker.ts';
 
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 10; turn++) await Promise.resolve();

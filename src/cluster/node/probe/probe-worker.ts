@@ -4,8 +4,7 @@
 import type { Probe } from '../../../core/api/generated/types.ts';
 import { monotonicMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { failedProbe } from './probe-outcome.ts';
-import type { ProbeOutcome } from './probe-outcome.ts';
+import { failedProbe, type ProbeOutcome } from './probe-outcome.ts';
 
 export type ProbeKind = 'startup' | 'liveness' | 'readiness';
 

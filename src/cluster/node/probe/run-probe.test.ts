@@ -1,8 +1,7 @@
 // Probes against real sockets.
 import { createServer as createHttpServer } from 'node:http';
 import { createSecureServer, createServer as createHttp2Server } from 'node:http2';
-import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { createServer, type AddressInfo, type Server } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Probe } from '../../../core/api/generated/types.ts';
 import { systemClock } from '../../../core/base/clock.ts';

@@ -5,10 +5,8 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
 import type { ContainerRuntime } from '../runtime/runtime.ts';
 import { grpcHealth } from './grpc-health.ts';
-import { sourceAddressOption, httpGet, httpTarget } from './http-request.ts';
-import type { HttpTarget } from './http-request.ts';
-import { OUTPUT_BYTES_MAX, SUCCEEDED, failedProbe } from './probe-outcome.ts';
-import type { ProbeOutcome } from './probe-outcome.ts';
+import { httpGet, httpTarget, sourceAddressOption, type HttpTarget } from './http-request.ts';
+import { failedProbe, OUTPUT_BYTES_MAX, SUCCEEDED, type ProbeOutcome } from './probe-outcome.ts';
 
 export interface ProbeTarget {
   readonly container: Container;

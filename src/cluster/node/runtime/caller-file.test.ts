@@ -1,7 +1,7 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { syscallRunnerProgram } from './calls/machine-code.ts';
 import { installSyscallRunner } from './caller-file.ts';
+import { syscallRunnerProgram } from './calls/machine-code.ts';
 import { temporaryDirectory } from './testing/runtime-test-kit.ts';
 
 const dir = temporaryDirectory();

@@ -1,11 +1,11 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
+import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { commandRunner } from './command-runner.ts';
-import { skipWithout } from './needs-tools.fixture.ts';
 import { ContainerLog } from './container-log.ts';
+import { skipWithout } from './needs-tools.fixture.ts';
 import { temporaryDirectory, waitFor } from './testing/runtime-test-kit.ts';
 
 describe('ContainerLog', () => {

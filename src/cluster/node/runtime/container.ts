@@ -22,8 +22,8 @@ import {
   type ContainerOutcome,
   type PodRecord,
 } from './records.ts';
-import type { ContainerLimits, ContainerStatus } from './runtime.ts';
 import type { RuntimeDriver } from './runtime-driver.ts';
+import type { ContainerLimits, ContainerStatus } from './runtime.ts';
 import { cancelPreparedLaunch, launchShim, unblockStdinRelay, setupFailure } from './shim.ts';
 import { stopSignalNumber } from './stop-signal.ts';
 import type { Ticker } from './ticker.ts';

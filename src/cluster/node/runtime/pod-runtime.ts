@@ -4,14 +4,14 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { sleep, monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import type { Random } from '../../../core/base/random.ts';
-import { readContainerMetrics } from './read-container-metrics.ts';
-import { Container, LIVENESS_CHECK_MS, startErrorOutcome } from './container.ts';
+import { applyLatestOnly } from './apply-latest-only.ts';
 import type { OutputListener } from './container-log.ts';
+import { Container, LIVENESS_CHECK_MS, startErrorOutcome } from './container.ts';
 import { writeRecord } from './disk-record.ts';
 import { searchPath } from './environment.ts';
 import { writeExecCalls, writeResizeCalls } from './exec-calls.ts';
@@ -24,8 +24,8 @@ import {
   type TerminalSize,
 } from './exec-session.ts';
 import { findExecutable } from './find-executable.ts';
-import { applyLatestOnly } from './apply-latest-only.ts';
 import { descendantPids, processStat, residentBytes } from './process-identity.ts';
+import { readContainerMetrics } from './read-container-metrics.ts';
 import {
   containerDirectory,
   podDirectory,
@@ -36,6 +36,8 @@ import {
   type ContainerRecord,
   type PodRecord,
 } from './records.ts';
+import { RootView } from './root-view.ts';
+import type { RuntimeDriver } from './runtime-driver.ts';
 import type {
   ContainerListener,
   ContainerConfig,
@@ -50,8 +52,6 @@ import type {
   PodSandboxConfig,
   RuntimeAbilities,
 } from './runtime.ts';
-import { RootView } from './root-view.ts';
-import type { RuntimeDriver } from './runtime-driver.ts';
 import { Ticker } from './ticker.ts';
 
 /** Linux counts CPU time of processes in hundredths of a second (USER_HZ) on every architecture. */

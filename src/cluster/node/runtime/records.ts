@@ -3,8 +3,8 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readRecord, writeRecord } from './disk-record.ts';
-import type { ContainerConfig, PodSandboxConfig } from './runtime.ts';
 import { isAlive, readIdentity } from './process-identity.ts';
+import type { ContainerConfig, PodSandboxConfig } from './runtime.ts';
 
 export interface PodRecord {
   readonly id: string;

@@ -9,8 +9,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { RootView } from './root-view.ts';
 import { findExecutable } from './find-executable.ts';
+import { RootView } from './root-view.ts';
 import { temporaryDirectory } from './testing/runtime-test-kit.ts';
 
 let dir = '';

@@ -2,10 +2,10 @@
 // and exec sessions; a driver knows how to isolate a pod and how to enter it.
 import type { Duplex } from 'node:stream';
 import type { CommandRunner } from './command-runner.ts';
-import type { ContainerRecord, PodRecord } from './records.ts';
-import type { ContainerConfig, ContainerRuntime, RuntimeAbilities } from './runtime.ts';
 import type { ProcessIdentity } from './process-identity.ts';
 import type { ProcessPlan } from './process-plan.ts';
+import type { ContainerRecord, PodRecord } from './records.ts';
+import type { ContainerConfig, ContainerRuntime, RuntimeAbilities } from './runtime.ts';
 import type { ContainerPlan } from './shim.ts';
 
 export interface RuntimeDriver {

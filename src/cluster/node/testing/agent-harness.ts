@@ -5,17 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Container, Pod, PodSpec } from '../../../core/api/generated/types.ts';
 import { pods } from '../../../core/api/resources.ts';
-import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
+import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { seededRandom } from '../../../core/base/random.ts';
 import { createClient } from '../../../core/client/create-client.ts';
 import { createInformerFactory } from '../../../core/client/informer-factory.ts';
 import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
-import { createNodeAgent } from '../kubelet.ts';
-import type { NodeAgent, NodeAgentOptions } from '../kubelet.ts';
+import { createNodeAgent, type NodeAgent, type NodeAgentOptions } from '../kubelet.ts';
 import type { ContainerRuntime } from '../runtime/runtime.ts';
-import { FakeRuntime } from './fake-runtime.ts';
-import type { FakeRuntimeOptions } from './fake-runtime.ts';
+import { FakeRuntime, type FakeRuntimeOptions } from './fake-runtime.ts';
 
 export const NODE_NAME = 'ordinal-0';
 

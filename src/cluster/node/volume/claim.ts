@@ -1,29 +1,30 @@
 // The volume bound to a PVC: a directory of this node (`local`, `hostPath`) or a CSI volume.
 import { basename } from 'node:path';
+import { matchesNodeSelector } from '../../../core/api/core/node/node-affinity.ts';
 import { foreignClaimFault } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
 } from '../../../core/api/generated/types.ts';
-import { matchesNodeSelector } from '../../../core/api/core/node/node-affinity.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isExclusiveDisk } from '../../../core/api/storage/cloud-disk.ts';
 import {
   hasOwnDisk,
   isBlock,
   isLocallyProvisioned,
+  LOCAL_PROVISIONER,
+  PROVISIONED_BY,
 } from '../../../core/api/storage/volume-disk.ts';
-import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../../core/api/storage/volume-disk.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { csiVolumeOfPersistentVolume } from '../plan/csi-volume.ts';
 import type { CloudDisks } from './cloud-disks.ts';
 import { prepareHostPath } from './host-path.ts';
-import type { ObjectReader } from './object-reader.ts';
-import { diskFile, type VolumeDisks } from './volume-disks.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
+import type { ObjectReader } from './object-reader.ts';
 import { provideDirectory, emptyVolumeSettings } from './volume-directory.ts';
+import { diskFile, type VolumeDisks } from './volume-disks.ts';
 import { VolumeError } from './volume-error.ts';
 import type { VolumeUsers } from './volume-users.ts';
 

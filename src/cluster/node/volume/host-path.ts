@@ -1,6 +1,6 @@
 // `hostPath` volumes: checks the path against its type, and creates it for the `OrCreate` types.
-import { mkdir, stat, writeFile } from 'node:fs/promises';
 import type { Stats } from 'node:fs';
+import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { VolumeError } from './volume-error.ts';

@@ -14,6 +14,7 @@ import type {
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { csiDrivers, volumeAttachments } from '../../../core/api/other-resources.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
   configMaps,
   nodes,
@@ -23,7 +24,6 @@ import {
   secrets,
   serviceAccounts,
 } from '../../../core/api/resources.ts';
-import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Client, ObjectName } from '../../../core/client/client.ts';
 

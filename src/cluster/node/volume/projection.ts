@@ -10,8 +10,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import { commonRunAsUser } from '../plan/container-user.ts';
-import { fieldValue, resourceValue } from '../plan/field-ref.ts';
-import type { DownwardApiValues } from '../plan/field-ref.ts';
+import { fieldValue, resourceValue, type DownwardApiValues } from '../plan/field-ref.ts';
 import type { VolumeFile } from './atomic-writer.ts';
 import type { ObjectReader } from './object-reader.ts';
 import type { TokenSource } from './token-source.ts';

@@ -1,8 +1,8 @@
 // Requests, caches and renews ServiceAccount tokens for pods.
 import type { Pod, ServiceAccountTokenProjection } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import { parseTime } from '../../../core/base/pure/time.ts';
 import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { VolumeError } from './volume-error.ts';
 

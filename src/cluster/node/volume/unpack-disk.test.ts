@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { commandRunner, missingTools, runOrThrow } from '../runtime/command-runner.ts';
-import { unpackDisk } from './unpack-disk.ts';
 import { notInstalled, skipFor } from '../runtime/skip-reasons.fixture.ts';
+import { unpackDisk } from './unpack-disk.ts';
 
 let folder: string;
 beforeEach(() => {

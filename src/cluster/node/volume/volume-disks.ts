@@ -13,9 +13,9 @@ import {
   type DiskFormatName,
   type DiskTools,
 } from './disk-format.ts';
+import { KeyedQueue } from './keyed-queue.ts';
 import { attachDevice, detachDevices, growDevices } from './loop-devices.ts';
 import { installFsShutdownProgram, shutDownCommand } from './shut-down.ts';
-import { KeyedQueue } from './keyed-queue.ts';
 import type { EmptyVolume } from './volume-directory.ts';
 
 /**

@@ -32,8 +32,7 @@ import type { ObjectReader } from './object-reader.ts';
 import { resolveSubPath } from './sub-path.ts';
 import { createTokenSource } from './token-source.ts';
 import type { VolumeDisks } from './volume-disks.ts';
-import { createVolumeManager } from './volume-manager.ts';
-import type { VolumeManager } from './volume-manager.ts';
+import { createVolumeManager, type VolumeManager } from './volume-manager.ts';
 
 const isRoot = process.getuid?.() === 0;
 const USER = 5432;

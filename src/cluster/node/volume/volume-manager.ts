@@ -2,30 +2,33 @@
 import { createHash } from 'node:crypto';
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ImageVolumeSource, Pod, Volume } from '../../../core/api/generated/types.ts';
 import { claimNameOf } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { ImageVolumeSource, Pod, Volume } from '../../../core/api/generated/types.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Random } from '../../../core/base/random.ts';
+import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { inlineVolume, type CsiVolume } from '../plan/csi-volume.ts';
 import type { DownwardApiValues } from '../plan/field-ref.ts';
-import { writeAtomically } from './atomic-writer.ts';
-import type { VolumeFiles } from './atomic-writer.ts';
+import { writeAtomically, type VolumeFiles } from './atomic-writer.ts';
 import { claimedDirectory, CSI_NEEDS_SANDBOX_MESSAGE } from './claim.ts';
 import type { CloudDisks } from './cloud-disks.ts';
-import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { prepareHostPath } from './host-path.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
 import { resolveHostPath } from './node-paths.ts';
 import type { ObjectReader } from './object-reader.ts';
-import { chownFilesWithOwner, applyFsGroup } from './ownership.ts';
-import type { FsGroupSettings } from './ownership.ts';
-import { configMapFiles, downwardFiles, projectedFiles, secretFiles } from './projection.ts';
-import type { ProjectionContext } from './projection.ts';
-import type { TokenSource } from './token-source.ts';
+import { applyFsGroup, chownFilesWithOwner, type FsGroupSettings } from './ownership.ts';
+import {
+  configMapFiles,
+  downwardFiles,
+  projectedFiles,
+  secretFiles,
+  type ProjectionContext,
+} from './projection.ts';
 import { mountTmpfs, unmountBelow } from './tmpfs.ts';
+import type { TokenSource } from './token-source.ts';
 import type { VolumeDisks } from './volume-disks.ts';
 import { VolumeError } from './volume-error.ts';
 import { VolumeUsers } from './volume-users.ts';

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../../core/base/logger.ts';
 import type { Store } from '../store.ts';
-import type { OpenStore } from './store-under-test.ts';
 import { recordingSink, textEncoder } from './recording-sink.ts';
+import type { OpenStore } from './store-under-test.ts';
 
 export function watchTests(open: OpenStore): void {
   test('a watch gets the history after its revision, then what follows, per commit', async () => {

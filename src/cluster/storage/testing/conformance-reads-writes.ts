@@ -1,8 +1,8 @@
 // For tests: what every store must do when it is written to and read. Part of store-conformance.ts.
 import { expect, test } from 'vitest';
 import type { Store } from '../store.ts';
-import type { OpenStore } from './store-under-test.ts';
 import { textEncoder } from './recording-sink.ts';
+import type { OpenStore } from './store-under-test.ts';
 
 export function writeTests(open: OpenStore): void {
   test('put() resolves with the entry, which get() then returns', async () => {

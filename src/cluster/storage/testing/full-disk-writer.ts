@@ -3,8 +3,8 @@
 // lost.
 import { appendFileSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { assert } from '../../../core/base/pure/assert.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
+import { assert } from '../../../core/base/pure/assert.ts';
 import { nextEventLoopTurn } from '../commit-queue.ts';
 import { createDiskStore } from '../disk-store.ts';
 import type { Store } from '../store.ts';

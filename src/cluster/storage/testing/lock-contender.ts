@@ -6,8 +6,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import type { DirectoryLock } from '../directory-lock.ts';
-import { lockDirectory } from '../directory-lock.ts';
+import { lockDirectory, type DirectoryLock } from '../directory-lock.ts';
 
 const ATTEMPTS = 400;
 

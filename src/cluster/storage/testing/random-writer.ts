@@ -1,7 +1,7 @@
 // A random writer on a simulated disk that fills up, fails or loses power. It tracks what the store
 // must contain and which writes it must accept.
-import { seededRandom, type Random } from '../../../core/base/random.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
+import { seededRandom, type Random } from '../../../core/base/random.ts';
 import { nextEventLoopTurn } from '../commit-queue.ts';
 import { createDiskStore } from '../disk-store.ts';
 import type { Store } from '../store.ts';

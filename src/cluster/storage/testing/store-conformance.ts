@@ -2,8 +2,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { compactionTests, sinkTests, watchTests } from './conformance-history.ts';
 import { conditionTests, limitTests, listTests, writeTests } from './conformance-reads-writes.ts';
-import { conformsToModel } from './store-model.ts';
 import { recordingSink, textEncoder } from './recording-sink.ts';
+import { conformsToModel } from './store-model.ts';
 import type { OpenStore, StoreFactory, StoreUnderTest } from './store-under-test.ts';
 
 /** Declares the suite for one kind of store. Every test ends with `check()`. */

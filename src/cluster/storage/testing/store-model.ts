@@ -2,10 +2,9 @@
 // both agree. The model is a log of all events, from which every result is recomputed.
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import type { StoreFactory, StoreUnderTest } from './store-under-test.ts';
-import type { RecordingSink } from './recording-sink.ts';
-import { eventText, recordingSink } from './recording-sink.ts';
 import type { StoredEntry, StoreEvent, Watch } from '../store.ts';
+import { eventText, recordingSink, type RecordingSink } from './recording-sink.ts';
+import type { StoreFactory, StoreUnderTest } from './store-under-test.ts';
 
 const KEYS = ['/a', '/a/b', '/a/c', '/b/', '/b/x', '/b/y', '/\u{1f600}', '/\uffee', 'c'];
 const PREFIXES = ['', '/', '/a', '/a/', '/b/x', '/\u{1f600}', 'd'];

@@ -1,4 +1,7 @@
 // The API server's rules for webhook configurations and admission policies.
+import { validateConditions } from '../core/condition-validation.ts';
+import type { Causes } from '../core/field-rules.ts';
+import { subdomainName, validateObjectMeta } from '../core/object-meta-validation.ts';
 import type {
   MatchResources,
   MutatingAdmissionPolicy,
@@ -12,9 +15,6 @@ import type {
   ValidatingWebhook,
   ValidatingWebhookConfiguration,
 } from '../generated/types.ts';
-import { validateConditions } from '../core/condition-validation.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { subdomainName, validateObjectMeta } from '../core/object-meta-validation.ts';
 import type { KindRules } from '../kind-rules.ts';
 import { fieldPath } from '../meta/field-errors.ts';
 import { semanticEqual } from '../meta/json-equal.ts';

@@ -1,8 +1,10 @@
 // Compiles the CEL expressions of admission policies and match conditions.
-import { compileExpression } from '../cel/compile-expression.ts';
-import type { Compilation, CelVariable } from '../cel/compile-expression.ts';
-import { DYN, listOf, mapOf, structOf } from '../cel/language/types.ts';
-import type { CelType } from '../cel/language/types.ts';
+import {
+  compileExpression,
+  type CelVariable,
+  type Compilation,
+} from '../cel/compile-expression.ts';
+import { DYN, listOf, mapOf, structOf, type CelType } from '../cel/language/types.ts';
 import { AUTHORIZER, authorizerFunctions, RESOURCE_CHECK } from './authorizer-functions.ts';
 import { mutationStructs, namespaceSchema, requestSchema } from './expression-types.ts';
 

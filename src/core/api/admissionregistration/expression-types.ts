@@ -1,7 +1,7 @@
 // The CEL types in admission: `request`, `namespaceObject`, and the structs of mutations.
+import type { Schema } from '../apiextensions/structural-schema.ts';
 import type { StructTypes } from '../cel/compile-expression.ts';
 import { DYN, STRING } from '../cel/language/types.ts';
-import type { Schema } from '../apiextensions/structural-schema.ts';
 
 const text: Schema = { type: 'string' };
 const texts: Schema = { type: 'array', items: text };

@@ -1,13 +1,12 @@
 // Validates the resource rules, selectors and match conditions of webhooks and policies.
-import { addAll } from '../meta/add-all.ts';
+import { isBlank, type Causes } from '../core/field-rules.ts';
 import type {
   MatchCondition,
   MatchResources,
   NamedRuleWithOperations,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { isBlank } from '../core/field-rules.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   invalidForEach,
@@ -15,8 +14,8 @@ import {
   notSupported,
   required,
   tooMany,
+  type FieldPath,
 } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import { validatePathSegmentName, validateQualifiedName } from '../meta/names.ts';
 

@@ -1,5 +1,5 @@
 // Validates admission policies and their bindings. Admission compiles their expressions.
-import { addAll } from '../meta/add-all.ts';
+import { isBlank, qualifiedName, type Causes } from '../core/field-rules.ts';
 import type {
   AuditAnnotation,
   MutatingAdmissionPolicySpec,
@@ -11,9 +11,7 @@ import type {
   Variable,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { isBlank, qualifiedName } from '../core/field-rules.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
@@ -22,6 +20,7 @@ import {
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import {

@@ -1,5 +1,5 @@
 // Validates admission webhooks.
-import { addAll } from '../meta/add-all.ts';
+import { isBlank, type Causes } from '../core/field-rules.ts';
 import type {
   AdmissionregistrationV1ServiceReference,
   AdmissionregistrationV1WebhookClientConfig,
@@ -7,8 +7,7 @@ import type {
   ValidatingWebhook,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { isBlank } from '../core/field-rules.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
@@ -16,8 +15,8 @@ import {
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 import {
   validateDns1035Label,

@@ -1,7 +1,6 @@
 // CRDs in the groups `*.k8s.io` and `*.kubernetes.io` need an approval annotation (API-1006).
-import type { StatusCause } from '../generated/types.ts';
+import type { CustomResourceDefinition, StatusCause } from '../generated/types.ts';
 import { fieldPath, invalidValue, required } from '../meta/field-errors.ts';
-import type { CustomResourceDefinition } from '../generated/types.ts';
 
 const ANNOTATION = 'api-approved.kubernetes.io';
 const PULL = 'https://github.com/kubernetes/enhancements/pull/1111';

@@ -1,10 +1,15 @@
 // Converts the schema of a custom resource for server-side apply (API-1009): its list types, its
 // map types, and which values are atomic.
-import type { Json } from '../meta/object.ts';
 import { builtinSchema } from '../meta/apply/builtin-schema.ts';
 import { fieldElement } from '../meta/apply/path-element.ts';
-import { anyValue } from '../meta/apply/type-schema.ts';
-import type { FieldSchema, ListSchema, MapSchema, TypeSchema } from '../meta/apply/type-schema.ts';
+import {
+  anyValue,
+  type FieldSchema,
+  type ListSchema,
+  type MapSchema,
+  type TypeSchema,
+} from '../meta/apply/type-schema.ts';
+import type { Json } from '../meta/object.ts';
 import {
   additionalSchema,
   defaultOf,
@@ -13,8 +18,8 @@ import {
   itemsOf,
   preservesUnknown,
   propertyOf,
+  type Schema,
 } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
 
 const string: TypeSchema = { scalar: 'string' };
 const scalars: Readonly<Record<string, TypeSchema>> = {

@@ -1,14 +1,19 @@
 // Validates the conversion strategy of a CRD, None or Webhook (API-1008).
-import { addAll } from '../meta/add-all.ts';
+import { webhookPathFaults } from '../admissionregistration/webhook-validation.ts';
+import { requiredOneOf } from '../core/field-rules.ts';
 import type {
   ApiextensionsV1WebhookClientConfig,
   CustomResourceConversion,
   StatusCause,
 } from '../generated/types.ts';
-import { webhookPathFaults } from '../admissionregistration/webhook-validation.ts';
-import { requiredOneOf } from '../core/field-rules.ts';
-import { forbidden, invalidForEach, invalidValue, required } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  forbidden,
+  invalidForEach,
+  invalidValue,
+  required,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { validateDns1035Label } from '../meta/names.ts';
 
 type Causes = readonly StatusCause[];

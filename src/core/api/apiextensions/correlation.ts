@@ -3,10 +3,8 @@
 // paired.
 import { jsonText } from '../meta/exact-json.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json, JsonObject } from '../meta/object.ts';
-import { itemsOf, memberSchema } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { isJsonObject, type Json, type JsonObject } from '../meta/object.ts';
+import { itemsOf, memberSchema, type Schema } from './structural-schema.ts';
 
 /** A pair of an old and a new value of one schema. */
 export interface OldAndNewValue {

@@ -1,11 +1,11 @@
 // Builds the KindRules for one version of a custom resource (API-1003 … API-1005, API-404).
-import type { CustomResourceDefinitionVersion, StatusCause } from '../generated/types.ts';
 import {
   subdomainName,
   validateObjectMeta,
   validateObjectMetaUpdate,
 } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
+import type { CustomResourceDefinitionVersion, StatusCause } from '../generated/types.ts';
 import type { FieldGetter, KindRules } from '../kind-rules.ts';
 import { fieldPath, invalidValue } from '../meta/field-errors.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
@@ -17,8 +17,7 @@ import { textAt } from './member-path.ts';
 import { validateScaleSpec, validateScaleStatus } from './scale-validation.ts';
 import { withDefaults } from './schema-defaults.ts';
 import type { SchemaRules } from './schema-rules.ts';
-import { propertyOf } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { propertyOf, type Schema } from './structural-schema.ts';
 import { validateValue } from './validate-value.ts';
 
 export interface CustomRulesOptions {

@@ -3,11 +3,15 @@
 import { DecodeError, pathText } from '../meta/decode-context.ts';
 import { decodeObject } from '../meta/decode.ts';
 import { renderValue } from '../meta/field-errors.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json, JsonObject, KubernetesObject } from '../meta/object.ts';
+import { isJsonObject, type Json, type JsonObject, type KubernetesObject } from '../meta/object.ts';
 import { prune } from './prune.ts';
-import { asResourceRoot, isEmbedded, itemsOf, memberSchema } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import {
+  asResourceRoot,
+  isEmbedded,
+  itemsOf,
+  memberSchema,
+  type Schema,
+} from './structural-schema.ts';
 
 export interface DecodedCustom {
   readonly object: KubernetesObject;

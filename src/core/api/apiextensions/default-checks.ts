@@ -1,18 +1,15 @@
 // The defaults in a schema must match that schema, and have no unknown fields (API-1004).
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { DecodeError } from '../meta/decode-context.ts';
 import { decodeObject } from '../meta/decode.ts';
-import { invalidValue } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { invalidValue, type FieldPath } from '../meta/field-errors.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json } from '../meta/object.ts';
+import { isJsonObject, type Json } from '../meta/object.ts';
 import { validateEmbedded } from './embedded-metadata.ts';
 import { prune } from './prune.ts';
 import type { SchemaRules } from './schema-rules.ts';
-import { defaultOf, isEmbedded, itemsOf } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { defaultOf, isEmbedded, itemsOf, type Schema } from './structural-schema.ts';
 import { validateValue } from './validate-value.ts';
 
 type MakeRules = (schema: Schema) => SchemaRules | undefined;

@@ -1,17 +1,17 @@
 // The API server's rules for CustomResourceDefinitions (API-1001 … API-1007).
+import { pathSegmentName } from '../core/object-meta-validation.ts';
+import { defineKind, specDiffers } from '../define-kind.ts';
 import type {
   CustomResourceDefinition,
   CustomResourceDefinitionStatus,
 } from '../generated/types.ts';
-import { isKnownFormat } from './formats.ts';
-import { someNestedSchema } from './structural-schema.ts';
-import { pathSegmentName } from '../core/object-meta-validation.ts';
-import { defineKind, specDiffers } from '../define-kind.ts';
 import {
   validateDefinition,
   validateDefinitionStatus,
   validateDefinitionUpdate,
 } from './definition-validation.ts';
+import { isKnownFormat } from './formats.ts';
+import { someNestedSchema } from './structural-schema.ts';
 
 export const definitionRules = defineKind<CustomResourceDefinition>({
   namespaced: false,

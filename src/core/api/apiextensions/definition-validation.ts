@@ -1,7 +1,12 @@
 // Validates a CustomResourceDefinition (API-1001, API-1002) in upstream's order. Errors in a field
 // that is equal in all versions are reported at the top level, such as `spec.validation`, because
 // upstream keeps the field there internally.
-import { addAll } from '../meta/add-all.ts';
+import { immutable, requiredOneOf, requiredText } from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateObjectMeta,
+  validateObjectMetaUpdate,
+} from '../core/object-meta-validation.ts';
 import type {
   CustomResourceDefinition,
   CustomResourceDefinitionNames,
@@ -9,20 +14,21 @@ import type {
   CustomResourceDefinitionVersion,
   StatusCause,
 } from '../generated/types.ts';
-import { immutable, requiredOneOf, requiredText } from '../core/field-rules.ts';
-import { subdomainName, validateObjectMeta } from '../core/object-meta-validation.ts';
-import { validateObjectMetaUpdate } from '../core/object-meta-validation.ts';
+import { addAll } from '../meta/add-all.ts';
 import { isConditionTrue } from '../meta/conditions.ts';
-import { fieldPath, invalidValue, required } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { fieldPath, invalidValue, required, type FieldPath } from '../meta/field-errors.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
 import { validateDns1035Label, validateDns1123Subdomain } from '../meta/names.ts';
 import { checkApproval } from './api-approval.ts';
 import { checkConversion } from './conversion-checks.ts';
 import { checkSchema } from './schema-checks.ts';
 import type { Schema } from './structural-schema.ts';
-import { checkColumns, checkDeprecation, checkSelectable } from './version-checks.ts';
-import { checkSubresources } from './version-checks.ts';
+import {
+  checkColumns,
+  checkDeprecation,
+  checkSelectable,
+  checkSubresources,
+} from './version-checks.ts';
 
 type Causes = readonly StatusCause[];
 type Spec = CustomResourceDefinitionSpec;

@@ -1,7 +1,7 @@
 // Validates the kind and metadata of `x-kubernetes-embedded-resource` objects (API-1003).
-import { addAll } from '../meta/add-all.ts';
-import type { ObjectMeta, StatusCause } from '../generated/types.ts';
 import { pathSegmentName, validateObjectMeta } from '../core/object-meta-validation.ts';
+import type { ObjectMeta, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   childPath,
   type FieldPath,
@@ -10,10 +10,8 @@ import {
   required,
 } from '../meta/field-errors.ts';
 import { validateDns1035Label } from '../meta/names.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json, JsonObject } from '../meta/object.ts';
-import { isEmbedded, itemsOf, memberSchema } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { isJsonObject, type Json, type JsonObject } from '../meta/object.ts';
+import { isEmbedded, itemsOf, memberSchema, type Schema } from './structural-schema.ts';
 
 /**
  * Validates embedded resources at any depth. The top-level value is validated as an embedded

@@ -1,7 +1,7 @@
 // Collects schema violations as upstream's validator does. Each message appears once, and passed
 // checks are counted to choose the closest of several alternative schemas.
-import { jsonText } from '../meta/exact-json.ts';
 import type { StatusCause } from '../generated/types.ts';
+import { jsonText } from '../meta/exact-json.ts';
 import {
   invalidValue,
   notSupported,

@@ -1,8 +1,7 @@
 // The JSON paths of printer columns: members, quoted members, indexes, slices, wildcards, recursive
 // descent, and filters that compare, `[?(@.type=="Ready")]`.
 import { integerOf } from '../meta/exact-json.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json } from '../meta/object.ts';
+import { isJsonObject, type Json } from '../meta/object.ts';
 
 type Step = (value: Json) => Json[];
 

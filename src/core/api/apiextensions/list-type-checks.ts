@@ -1,10 +1,14 @@
 // Validates `x-kubernetes-list-type` and the list map keys in a schema (API-1002).
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
-import { forbidden, invalidValue, notSupported, required } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { itemsOf, propertyOf } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  forbidden,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../meta/field-errors.ts';
+import { itemsOf, propertyOf, type Schema } from './structural-schema.ts';
 
 type Causes = readonly StatusCause[];
 

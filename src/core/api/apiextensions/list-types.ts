@@ -1,12 +1,10 @@
 // Rejects duplicate items in lists of type map and set (API-1005).
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { canonicalJson } from '../meta/canonical-json.ts';
 import { childPath, duplicate, type FieldPath, invalidValue } from '../meta/field-errors.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json, JsonObject } from '../meta/object.ts';
-import { itemsOf, memberSchema, propertyOf } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { isJsonObject, type Json, type JsonObject } from '../meta/object.ts';
+import { itemsOf, memberSchema, propertyOf, type Schema } from './structural-schema.ts';
 
 /** Validates lists in a value, at any depth. */
 export function validateListTypes(value: Json, schema: Schema): StatusCause[] {

@@ -1,6 +1,5 @@
 // Simple field paths such as `.spec.replicas`, for the scale subresource and selectable fields.
-import { isJsonObject } from '../meta/object.ts';
-import type { Json, JsonObject } from '../meta/object.ts';
+import { isJsonObject, type Json, type JsonObject } from '../meta/object.ts';
 
 function namesOf(path: string): string[] {
   return path.replace(/^\./, '').split('.');

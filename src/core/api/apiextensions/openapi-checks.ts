@@ -1,13 +1,23 @@
 // Validates a CRD schema beyond being structural (API-1002): types, unsupported keywords, and list
 // and map types. CEL rules are checked only if the rest is valid.
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
-import { forbidden, invalidValue, notSupported, required } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  forbidden,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { checkListType } from './list-type-checks.ts';
 import { checkRuleTexts } from './rule-text-checks.ts';
-import { additionalSchema, itemsOf, isEmbedded, META_FIELDS } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import {
+  additionalSchema,
+  isEmbedded,
+  itemsOf,
+  META_FIELDS,
+  type Schema,
+} from './structural-schema.ts';
 
 type Causes = readonly StatusCause[];
 

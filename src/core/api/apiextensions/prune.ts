@@ -1,8 +1,7 @@
 // Prunes unknown fields, and records their paths for warnings (API-1003). Unchanged values are
 // returned as they are, so reads from the store need no copies.
 import { pathText } from '../meta/decode-context.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json, JsonObject } from '../meta/object.ts';
+import { isJsonObject, type Json, type JsonObject } from '../meta/object.ts';
 import {
   additionalSchema,
   asResourceRoot,
@@ -11,8 +10,8 @@ import {
   META_FIELDS,
   preservesUnknown,
   propertyOf,
+  type Schema,
 } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
 
 type Path = readonly (string | number)[];
 

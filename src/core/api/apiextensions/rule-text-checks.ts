@@ -1,8 +1,7 @@
 // Validates the text fields of x-kubernetes-validations before the rules are compiled (API-1010).
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause, ValidationRule } from '../generated/types.ts';
-import { invalidValue, notSupported, required } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import { invalidValue, notSupported, required, type FieldPath } from '../meta/field-errors.ts';
 import { schemaAtPath } from './schema-path.ts';
 import type { Schema } from './structural-schema.ts';
 

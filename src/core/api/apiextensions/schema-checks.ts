@@ -1,15 +1,13 @@
 // All checks of the schema of a CRD version, in upstream's order (API-1002, API-1010).
+import { checkSchemaRules } from '../cel/check-schema-rules.ts';
+import { compileSchemaRules } from '../cel/schema-rules.ts';
 import type { StatusCause } from '../generated/types.ts';
-import { firstCauses, forbidden, invalidValue } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { firstCauses, forbidden, invalidValue, type FieldPath } from '../meta/field-errors.ts';
 import { patternSize } from '../meta/pattern.ts';
 import { checkDefaults } from './default-checks.ts';
 import { checkOpenApi } from './openapi-checks.ts';
-import { checkSchemaRules } from '../cel/check-schema-rules.ts';
-import { compileSchemaRules } from '../cel/schema-rules.ts';
 import { validateStructural } from './structural-checks.ts';
-import { someNestedSchema } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { someNestedSchema, type Schema } from './structural-schema.ts';
 
 // The keywords allowed at the root with a status subresource, which is validated separately.
 // prettier-ignore

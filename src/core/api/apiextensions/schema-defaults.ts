@@ -1,8 +1,6 @@
 // Applies schema defaults on write and on read (API-1004). Unchanged values are not copied.
-import { isJsonObject } from '../meta/object.ts';
-import type { Json, JsonObject } from '../meta/object.ts';
-import { defaultOf, itemsOf, memberSchema } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { isJsonObject, type Json, type JsonObject } from '../meta/object.ts';
+import { defaultOf, itemsOf, memberSchema, type Schema } from './structural-schema.ts';
 
 /**
  * Defaults missing properties and forbidden nulls. A forbidden null without a default is dropped,

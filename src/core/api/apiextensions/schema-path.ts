@@ -1,7 +1,6 @@
 // Resolves paths such as `.spec.list['a b']` in a schema, for CEL rules and selectable fields.
 import { fieldPath, FieldPath } from '../meta/field-errors.ts';
-import { additionalSchema, propertyOf } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { additionalSchema, propertyOf, type Schema } from './structural-schema.ts';
 
 export interface SchemaAtPath {
   /** Undefined when the path is invalid. */

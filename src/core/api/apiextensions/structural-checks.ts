@@ -1,10 +1,9 @@
 // Checks that a schema is structural (API-1002): every value declares a type, and `allOf`, `anyOf`,
 // `oneOf` and `not` only add restrictions. Messages and their order are upstream's.
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { compareBytewise } from '../meta/canonical-json.ts';
-import { forbidden, invalidValue, required } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { forbidden, invalidValue, required, type FieldPath } from '../meta/field-errors.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
 import { checkJunctorSchema, checkPattern } from './structural-nested-checks.ts';
 import {
@@ -14,8 +13,8 @@ import {
   itemsOf,
   preservesUnknown,
   propertyOf,
+  type Schema,
 } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
 
 type Causes = readonly StatusCause[];
 type Level = 'root' | 'item' | 'field';

@@ -1,11 +1,9 @@
 // Schemas inside allOf, anyOf, oneOf and not may only constrain values (API-1002).
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
-import { forbidden, invalidValue } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import { forbidden, invalidValue, type FieldPath } from '../meta/field-errors.ts';
 import { compilePattern, PatternError } from '../meta/pattern.ts';
-import { itemsOf } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { itemsOf, type Schema } from './structural-schema.ts';
 
 type Causes = readonly StatusCause[];
 

@@ -1,8 +1,7 @@
 // Accessors for a CRD schema (API-1002), shared by pruning, defaulting, validation and CEL. The
 // schema is read directly, never compiled.
 import type { JSONSchemaProps } from '../generated/types.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json } from '../meta/object.ts';
+import { isJsonObject, type Json } from '../meta/object.ts';
 
 export type Schema = JSONSchemaProps;
 

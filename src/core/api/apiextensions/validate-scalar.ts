@@ -1,18 +1,17 @@
 // The checks of types, strings and numbers against a schema (API-1005), with upstream's texts.
-import { isNumber } from '../meta/object.ts';
-import type { Json } from '../meta/object.ts';
+import { isNumber, type Json } from '../meta/object.ts';
 import { compilePattern } from '../meta/pattern.ts';
 import {
   reportBadMultipleOf,
   reportViolation,
-  tooLongText,
   reportWithoutField,
   reportWrongType,
+  tooLongText,
+  type SchemaViolations,
+  type ValueLocation,
 } from './findings.ts';
-import type { SchemaViolations, ValueLocation } from './findings.ts';
 import { isKnownFormat, stringFormat } from './formats.ts';
-import { isIntOrString } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
+import { isIntOrString, type Schema } from './structural-schema.ts';
 
 interface Check<V> {
   readonly value: V;

@@ -1,25 +1,27 @@
 // Validates a value against its schema (API-1005), with the order and the messages of upstream's
 // validator. On an update, an invalid value is accepted if it has not changed (ratcheting).
 import type { StatusCause } from '../generated/types.ts';
-import { isJsonObject, isNumber } from '../meta/object.ts';
-import type { Json, JsonObject } from '../meta/object.ts';
-import { isUnchanged, correlateItem, correlateProperty } from './correlation.ts';
-import type { OldAndNewValue } from './correlation.ts';
 import { invalidValue } from '../meta/field-errors.ts';
+import { jsonEqual } from '../meta/json-equal.ts';
+import { isJsonObject, isNumber, type Json, type JsonObject } from '../meta/object.ts';
+import {
+  correlateItem,
+  correlateProperty,
+  isUnchanged,
+  type OldAndNewValue,
+} from './correlation.ts';
 import {
   fieldOf,
-  SchemaViolations,
   reportMissingField,
   reportNotInEnum,
-  reportViolation,
   reportTooMany,
+  reportViolation,
   reportWithoutField,
+  SchemaViolations,
+  type ValueLocation,
 } from './findings.ts';
-import type { ValueLocation } from './findings.ts';
-import { jsonEqual } from '../meta/json-equal.ts';
+import { additionalSchema, itemsOf, propertyOf, type Schema } from './structural-schema.ts';
 import { checkNumber, checkString, checkType } from './validate-scalar.ts';
-import { additionalSchema, itemsOf, propertyOf } from './structural-schema.ts';
-import type { Schema } from './structural-schema.ts';
 
 export interface ValueValidation {
   /** A prefix for all field paths in errors, such as `status`. Default: none. */

@@ -1,13 +1,18 @@
 // Validates the subresources, printer columns and selectable fields of a CRD version (API-1001).
-import { addAll } from '../meta/add-all.ts';
 import type {
   CustomResourceColumnDefinition,
   CustomResourceSubresources,
   SelectableField,
   StatusCause,
 } from '../generated/types.ts';
-import { duplicate, invalidValue, required, tooMany } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  duplicate,
+  invalidValue,
+  required,
+  tooMany,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { schemaAtPath } from './schema-path.ts';
 import type { Schema } from './structural-schema.ts';
 

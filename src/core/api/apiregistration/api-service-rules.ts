@@ -1,25 +1,24 @@
 // The rules for APIServices. A group version is served locally unless it names a Service.
-import { addAll } from '../meta/add-all.ts';
+import { dnsSubdomain, type Causes } from '../core/field-rules.ts';
+import {
+  pathSegmentName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
 import type {
   APIService,
   APIServiceSpec,
   APIServiceStatus,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsSubdomain } from '../core/field-rules.ts';
-import {
-  pathSegmentName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   invalidForEach,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { validateDns1035Label, validatePortNumber } from '../meta/names.ts';
 import { simpleKind } from '../simple-kind.ts';

@@ -1,14 +1,13 @@
 // The rules of ControllerRevisions: data is given once and never changes.
-import { addAll } from '../meta/add-all.ts';
-import type { ControllerRevision, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { immutable, nonNegative } from '../core/field-rules.ts';
+import { immutable, nonNegative, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
+import type { ControllerRevision, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, required } from '../meta/field-errors.ts';
 import { isJsonObject } from '../meta/object.ts';
 

@@ -1,5 +1,22 @@
 // The API server's rules for DaemonSets.
-import { addAll } from '../meta/add-all.ts';
+import {
+  atMostHundredPercent,
+  intOrPercent,
+  intOrPercentValue,
+  isBlank,
+  nonNegative,
+  type Causes,
+} from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
+import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
+import { templateDefaults } from '../core/pod/pod-defaults.ts';
+import { validatePodTemplate } from '../core/pod/pod-template-validation.ts';
+import { podTemplateWarnings } from '../core/pod/pod-warnings.ts';
+import { defineKind, specDiffers } from '../define-kind.ts';
 import type {
   DaemonSet,
   DaemonSetSpec,
@@ -9,26 +26,14 @@ import type {
   RollingUpdateDaemonSet,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
-  atMostHundredPercent,
-  intOrPercent,
-  intOrPercentValue,
-  isBlank,
-  nonNegative,
-} from '../core/field-rules.ts';
-import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
-import {
-  subdomainName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import { templateDefaults } from '../core/pod/pod-defaults.ts';
-import { validatePodTemplate } from '../core/pod/pod-template-validation.ts';
-import { podTemplateWarnings } from '../core/pod/pod-warnings.ts';
-import { defineKind, specDiffers } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { fieldPath, invalidValue, notSupported, required } from '../meta/field-errors.ts';
+  fieldPath,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { decodedEqual } from '../meta/json-equal.ts';
 import { matches, validateLabelSelector } from '../meta/labels.ts';
 import {

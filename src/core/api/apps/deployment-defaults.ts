@@ -1,7 +1,7 @@
 // Defaults of Deployments and ReplicaSets (API-923).
-import type { Deployment, DeploymentSpec, ReplicaSet, ReplicaSetSpec } from '../generated/types.ts';
 import { isBlank } from '../core/field-rules.ts';
 import { templateDefaults } from '../core/pod/pod-defaults.ts';
+import type { Deployment, DeploymentSpec, ReplicaSet, ReplicaSetSpec } from '../generated/types.ts';
 
 /** Fills the defaults of a deployment in place. */
 export function deploymentDefaults(deployment: Deployment): void {

@@ -1,5 +1,19 @@
 // The API server's rules for Deployments.
-import { addAll } from '../meta/add-all.ts';
+import {
+  atMostHundredPercent,
+  intOrPercent,
+  intOrPercentValue,
+  nonNegative,
+  type Causes,
+} from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
+import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
+import { hostnameWarnings, podTemplateWarnings } from '../core/pod/pod-warnings.ts';
+import { defineKind, specDiffers } from '../define-kind.ts';
 import type {
   Deployment,
   DeploymentSpec,
@@ -7,28 +21,14 @@ import type {
   RollingUpdateDeployment,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import {
-  atMostHundredPercent,
-  intOrPercent,
-  intOrPercentValue,
-  nonNegative,
-} from '../core/field-rules.ts';
-import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
-import {
-  subdomainName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import { hostnameWarnings, podTemplateWarnings } from '../core/pod/pod-warnings.ts';
-import { defineKind, specDiffers } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 import { deploymentDefaults } from './deployment-defaults.ts';

@@ -1,16 +1,15 @@
 // The API server's rules for ReplicaSets.
-import { addAll } from '../meta/add-all.ts';
-import type { ReplicaSet, ReplicaSetSpec, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { nonNegative } from '../core/field-rules.ts';
-import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
+import { nonNegative, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
+import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
 import { hostnameWarnings, podTemplateWarnings } from '../core/pod/pod-warnings.ts';
 import { defineKind, specDiffers } from '../define-kind.ts';
+import type { ReplicaSet, ReplicaSetSpec, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath } from '../meta/field-errors.ts';
 import { replicaSetDefaults } from './deployment-defaults.ts';
 import {

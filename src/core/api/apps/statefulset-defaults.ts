@@ -1,9 +1,9 @@
 // Defaults of StatefulSets (SS-701 … SS-705).
-import type { StatefulSet, StatefulSetSpec } from '../generated/types.ts';
-import { claimDefaults } from '../core/volume/claim-defaults.ts';
 import { isBlank } from '../core/field-rules.ts';
 import { templateDefaults } from '../core/pod/pod-defaults.ts';
+import { claimDefaults } from '../core/volume/claim-defaults.ts';
 import { gateEnabled } from '../feature-gates.ts';
+import type { StatefulSet, StatefulSetSpec } from '../generated/types.ts';
 import type { RuleContext } from '../kind-rules.ts';
 
 /** The feature gates that change defaults. */

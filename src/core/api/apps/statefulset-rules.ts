@@ -1,11 +1,11 @@
 // The API server's rules for StatefulSets (section 12 of the specification).
-import type { StatefulSet } from '../generated/types.ts';
-import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
 import { labelName } from '../core/object-meta-validation.ts';
+import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
 import { podTemplateWarnings } from '../core/pod/pod-warnings.ts';
 import { claimSpecWarnings } from '../core/volume/volume-warnings.ts';
 import { defineKind, specDiffers } from '../define-kind.ts';
 import { gateEnabled } from '../feature-gates.ts';
+import type { StatefulSet } from '../generated/types.ts';
 import type { RuleContext } from '../kind-rules.ts';
 import { fieldPath } from '../meta/field-errors.ts';
 import { statefulSetDefaults } from './statefulset-defaults.ts';

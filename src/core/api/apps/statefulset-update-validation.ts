@@ -1,10 +1,10 @@
 // Validation of StatefulSet updates, of spec (SS-731 … SS-735) and of status.
-import { addAll } from '../meta/add-all.ts';
-import type { StatefulSet, StatefulSetSpec, StatusCause } from '../generated/types.ts';
 import { immutable, type Causes } from '../core/field-rules.ts';
 import { validateMetadataUpdate } from '../core/object-meta-validation.ts';
 import { gateEnabled } from '../feature-gates.ts';
+import type { StatefulSet, StatefulSetSpec, StatusCause } from '../generated/types.ts';
 import type { RuleContext } from '../kind-rules.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, forbidden } from '../meta/field-errors.ts';
 import { decodedEqual } from '../meta/json-equal.ts';
 import { validateStatefulSetSpec } from './statefulset-validation.ts';

@@ -1,5 +1,22 @@
 // Validation of StatefulSets at create (SS-711 … SS-727).
-import { addAll } from '../meta/add-all.ts';
+import {
+  atMostHundredPercent,
+  dnsLabel,
+  intOrPercent,
+  intOrPercentValue,
+  isBlank,
+  nonNegative,
+  type Causes,
+} from '../core/field-rules.ts';
+import {
+  labelName,
+  validateAnnotations,
+  validateMetadata,
+} from '../core/object-meta-validation.ts';
+import { validatePodAnnotations } from '../core/pod/pod-annotation-validation.ts';
+import { validatePodTemplate } from '../core/pod/pod-template-validation.ts';
+import { validateClaimSpec } from '../core/volume/claim-validation.ts';
+import { gateEnabled } from '../feature-gates.ts';
 import type {
   PodTemplateSpec,
   RollingUpdateStatefulSetStrategy,
@@ -9,27 +26,15 @@ import type {
   Volume,
   StatusCause,
 } from '../generated/types.ts';
-import { validateClaimSpec } from '../core/volume/claim-validation.ts';
-import type { Causes } from '../core/field-rules.ts';
-import {
-  atMostHundredPercent,
-  dnsLabel,
-  intOrPercent,
-  intOrPercentValue,
-  isBlank,
-  nonNegative,
-} from '../core/field-rules.ts';
-import {
-  labelName,
-  validateAnnotations,
-  validateMetadata,
-} from '../core/object-meta-validation.ts';
-import { validatePodAnnotations } from '../core/pod/pod-annotation-validation.ts';
-import { validatePodTemplate } from '../core/pod/pod-template-validation.ts';
-import { gateEnabled } from '../feature-gates.ts';
 import type { RuleContext } from '../kind-rules.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { fieldPath, invalidValue, notSupported, required } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  fieldPath,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { validateLabels } from '../meta/labels.ts';
 import {
   usableSelector,

@@ -1,17 +1,17 @@
 // What StatefulSets, Deployments and ReplicaSets have in common: selector and pod template.
-import { addAll } from '../meta/add-all.ts';
-import type { LabelSelector, PodTemplateSpec, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { immutable, nonNegative } from '../core/field-rules.ts';
+import { immutable, nonNegative, type Causes } from '../core/field-rules.ts';
 import { validatePodTemplate } from '../core/pod/pod-template-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import type { LabelSelector, PodTemplateSpec, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
+  fieldPath,
   forbidden,
   invalidValue,
   notSupported,
   required,
-  fieldPath,
+  type FieldPath,
 } from '../meta/field-errors.ts';
+import { SelectorError } from '../meta/label-requirement.ts';
 import {
   matches,
   selectorFromObject,
@@ -19,7 +19,6 @@ import {
   validateLabelSelector,
   type Selector,
 } from '../meta/labels.ts';
-import { SelectorError } from '../meta/label-requirement.ts';
 
 /**
  * SS-721: the selector must be present, well formed and not empty. `kind` appears in the message.

@@ -1,5 +1,5 @@
 // Validates SubjectAccessReviews and their variants (API-1106).
-import { addAll } from '../meta/add-all.ts';
+import type { Causes } from '../core/field-rules.ts';
 import type {
   FieldSelectorAttributes,
   LabelSelectorAttributes,
@@ -11,10 +11,10 @@ import type {
   SubjectAccessReview,
   SubjectAccessReviewSpec,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
+import { addAll } from '../meta/add-all.ts';
+import { fieldPath, invalidValue, required, type FieldPath } from '../meta/field-errors.ts';
 import { validateExpression, validateOperator } from '../meta/labels.ts';
 import type { StatusCause } from '../meta/status-error.ts';
-import { fieldPath, invalidValue, required, type FieldPath } from '../meta/field-errors.ts';
 
 const METADATA = fieldPath('metadata');
 const SPEC = fieldPath('spec');

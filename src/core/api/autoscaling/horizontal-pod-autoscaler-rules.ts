@@ -1,5 +1,11 @@
 // The API server's rules for horizontal pod autoscalers. Metrics are in metric-validation.ts.
-import { addAll } from '../meta/add-all.ts';
+import { nonNegative, NOT_NEGATIVE, type Causes } from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
+import { defineKind } from '../define-kind.ts';
 import type {
   CrossVersionObjectReference,
   HPAScalingPolicy,
@@ -8,25 +14,22 @@ import type {
   HorizontalPodAutoscalerSpec,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { nonNegative, NOT_NEGATIVE } from '../core/field-rules.ts';
-import {
-  subdomainName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import { defineKind } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { parseQuantity, quantitySign } from '../meta/quantity.ts';
-import type { ReferenceRules } from './metric-validation.ts';
-import { validateMetric, validateTarget, versionFault } from './metric-validation.ts';
+import {
+  validateMetric,
+  validateTarget,
+  versionFault,
+  type ReferenceRules,
+} from './metric-validation.ts';
 
 type Spec = Partial<HorizontalPodAutoscalerSpec>;
 

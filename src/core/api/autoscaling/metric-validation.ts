@@ -1,5 +1,6 @@
 // The metrics that a horizontal pod autoscaler follows.
-import { addAll } from '../meta/add-all.ts';
+import { dnsLabel, isBlank, type Causes } from '../core/field-rules.ts';
+import { validateContainerResourceName } from '../core/resource-validation.ts';
 import type {
   ContainerResourceMetricSource,
   CrossVersionObjectReference,
@@ -8,16 +9,14 @@ import type {
   MetricTarget,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsLabel, isBlank } from '../core/field-rules.ts';
-import { validateContainerResourceName } from '../core/resource-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   forbidden,
   invalidForEach,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { validatePathSegmentName } from '../meta/names.ts';
 import { parseQuantity, quantitySign } from '../meta/quantity.ts';

@@ -1,14 +1,13 @@
 // The API server's rules for horizontal pod autoscalers of autoscaling/v1.
-import { addAll } from '../meta/add-all.ts';
-import type { HorizontalPodAutoscalerV1, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { nonNegative } from '../core/field-rules.ts';
+import { nonNegative, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
+import type { HorizontalPodAutoscalerV1, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, invalidValue } from '../meta/field-errors.ts';
 import { scaleTargetRefStrictness, validateReplicas } from './horizontal-pod-autoscaler-rules.ts';
 import { validateTarget } from './metric-validation.ts';

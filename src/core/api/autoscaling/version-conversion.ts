@@ -1,16 +1,15 @@
 // Converts autoscalers between v1, which has only CPU utilization, and v2. The other fields of v2
 // travel in annotations, so that a v1 client does not lose them.
-import { jsonText, parseExact } from '../meta/exact-json.ts';
-import type { StoredVersionConversion } from '../stored-version-conversion.ts';
 import type {
   HorizontalPodAutoscaler,
   HorizontalPodAutoscalerSpec,
   HorizontalPodAutoscalerV1,
   MetricSpec,
 } from '../generated/types.ts';
-import { isJsonObject, type Json } from '../meta/object.ts';
-import type { KubernetesObject } from '../meta/object.ts';
+import { jsonText, parseExact } from '../meta/exact-json.ts';
+import { isJsonObject, type Json, type KubernetesObject } from '../meta/object.ts';
 import { horizontalPodAutoscalers } from '../other-resources.ts';
+import type { StoredVersionConversion } from '../stored-version-conversion.ts';
 
 const METRICS = 'autoscaling.alpha.kubernetes.io/metrics';
 const BEHAVIOR = 'autoscaling.alpha.kubernetes.io/behavior';

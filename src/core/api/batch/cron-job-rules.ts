@@ -1,18 +1,22 @@
 // The API server's rules for CronJobs.
-import { addAll } from '../meta/add-all.ts';
-import type { CronJob, CronJobSpec, JobTemplateSpec, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { isBlank, nonNegative } from '../core/field-rules.ts';
-import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
+import { isBlank, nonNegative, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
+import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
 import { hostnameWarnings } from '../core/pod/pod-warnings.ts';
 import { defineKind, specDiffers } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { fieldPath, invalidValue, notSupported, required } from '../meta/field-errors.ts';
+import type { CronJob, CronJobSpec, JobTemplateSpec, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  fieldPath,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { scheduleFault } from './cron-schedule.ts';
 import { jobTemplateDefaults, jobWarnings } from './job-rules.ts';
 import { validateJobParts } from './job-validation.ts';

@@ -1,5 +1,5 @@
 // Validates the pod failure policy and the success policy of a Job.
-import { addAll } from '../meta/add-all.ts';
+import { nonNegative, qualifiedName, type Causes } from '../core/field-rules.ts';
 import type {
   JobSpec,
   PodFailurePolicy,
@@ -9,17 +9,16 @@ import type {
   SuccessPolicyRule,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { nonNegative, qualifiedName } from '../core/field-rules.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   invalidValue,
+  invalidWithoutValue,
   notSupported,
   required,
   tooLong,
   tooMany,
-  invalidWithoutValue,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { goQuote } from '../meta/go-quote.ts';
 import { parseIndexes } from './index-list.ts';

@@ -1,22 +1,20 @@
 // The API server's rules for Jobs.
-import { addAll } from '../meta/add-all.ts';
-import type { Container, Job, JobSpec, PodSpec, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { immutable } from '../core/field-rules.ts';
-import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
+import { usableSelector } from '../apps/workload-validation.ts';
+import { immutable, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
+import { dropDisabledTemplateFields } from '../core/pod/disabled-fields.ts';
 import { templateDefaults } from '../core/pod/pod-defaults.ts';
 import { hostnameWarnings, podTemplateWarnings } from '../core/pod/pod-warnings.ts';
 import { defineKind, specDiffers } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { fieldPath, invalidValue, required } from '../meta/field-errors.ts';
+import type { Container, Job, JobSpec, PodSpec, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
+import { fieldPath, invalidValue, required, type FieldPath } from '../meta/field-errors.ts';
 import { matches, validateLabelSelector } from '../meta/labels.ts';
 import { validateDns1123Label } from '../meta/names.ts';
-import { usableSelector } from '../apps/workload-validation.ts';
 import { validateJobStatus } from './job-status-validation.ts';
 import { validateJobParts } from './job-validation.ts';
 

@@ -1,9 +1,8 @@
 // Validates updates of a Job's status. Most rules apply only to changed fields, so that an invalid
 // status can still be updated.
-import { addAll } from '../meta/add-all.ts';
-import { nonNegative } from '../core/field-rules.ts';
-import type { Causes } from '../core/field-rules.ts';
+import { nonNegative, type Causes } from '../core/field-rules.ts';
 import type { Job, JobStatus } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { isConditionTrue } from '../meta/conditions.ts';
 import {
   duplicate,

@@ -1,13 +1,16 @@
 // What Jobs and the job templates of CronJobs have in common.
-import { addAll } from '../meta/add-all.ts';
-import type { JobSpec, SuccessPolicy, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { nonNegative } from '../core/field-rules.ts';
+import { domainPrefixedPath, nonNegative, type Causes } from '../core/field-rules.ts';
 import { validatePodTemplate } from '../core/pod/pod-template-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { invalidValue, notSupported, required, tooLong } from '../meta/field-errors.ts';
+import type { JobSpec, SuccessPolicy, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  invalidValue,
+  notSupported,
+  required,
+  tooLong,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { validateFailurePolicy, validateSuccessPolicy } from './job-policies.ts';
-import { domainPrefixedPath } from '../core/field-rules.ts';
 
 const MANAGED_BY_MAX = 63;
 const INDEXED_MAX = 100_000;

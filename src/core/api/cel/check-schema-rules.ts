@@ -1,13 +1,20 @@
 // Validates the CEL rules of a CRD (API-1010): they must compile, use oldSelf only where old values
 // can be correlated, and stay within the cost limits.
-import { jsonText } from '../meta/exact-json.ts';
+import {
+  additionalSchema,
+  isEmbedded,
+  itemsOf,
+  type Schema,
+} from '../apiextensions/structural-schema.ts';
 import type { StatusCause, ValidationRule } from '../generated/types.ts';
-import { additionalSchema, isEmbedded, itemsOf } from '../apiextensions/structural-schema.ts';
-import type { Schema } from '../apiextensions/structural-schema.ts';
-import { forbidden, internalFieldError, invalidValue } from '../meta/field-errors.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { compileRule } from './compile-rule.ts';
-import type { CompiledRule } from './compile-rule.ts';
+import { jsonText } from '../meta/exact-json.ts';
+import {
+  forbidden,
+  internalFieldError,
+  invalidValue,
+  type FieldPath,
+} from '../meta/field-errors.ts';
+import { compileRule, type CompiledRule } from './compile-rule.ts';
 import { ruleAsGoStruct } from './rule-fault.ts';
 import { declareType, REQUEST_BYTES_MAX } from './schema-types.ts';
 

@@ -13,25 +13,25 @@
 import type { Schema } from '../apiextensions/structural-schema.ts';
 import type { Json } from '../meta/object.ts';
 import { celFunctions } from './functions.ts';
-import { checkExpression } from './language/check.ts';
-import type { Declarations } from './language/check.ts';
 import { checkLiterals } from './language/check-literals.ts';
+import { checkExpression, type Declarations } from './language/check.ts';
 import type { Declaration, FunctionTable } from './language/declarations.ts';
-import { estimateCost } from './language/estimate-cost.ts';
-import type { Path } from './language/estimate-cost.ts';
-import { CelCostError, planExpression } from './language/evaluate.ts';
-import type { Evaluator } from './language/evaluate.ts';
+import { estimateCost, type Path } from './language/estimate-cost.ts';
+import { CelCostError, planExpression, type Evaluator } from './language/evaluate.ts';
 import { showFaults } from './language/faults.ts';
 import type { ExtraMacros } from './language/macros.ts';
-import { childrenOf } from './language/node.ts';
-import type { CelNode } from './language/node.ts';
+import { childrenOf, type CelNode } from './language/node.ts';
 import { parseExpression } from './language/parse.ts';
 import type { Range } from './language/range.ts';
-import { DYN, optionalOf, showType } from './language/types.ts';
-import type { CelType } from './language/types.ts';
+import { DYN, optionalOf, showType, type CelType } from './language/types.ts';
 import { CelOptional, CelRunError } from './language/values.ts';
-import { fieldNamed, declareType, dynamicValue, structsIn } from './schema-types.ts';
-import type { DeclaredType } from './schema-types.ts';
+import {
+  declareType,
+  dynamicValue,
+  fieldNamed,
+  structsIn,
+  type DeclaredType,
+} from './schema-types.ts';
 
 /** The cost limit of one evaluation. */
 export const CALL_COST_MAX = 1_000_000;

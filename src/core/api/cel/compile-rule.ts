@@ -1,11 +1,10 @@
 // Compiles one CEL rule of a schema: its expression, its message, and the field path at which a
 // failure is reported.
-import type { ValidationRule } from '../generated/types.ts';
 import { schemaAtPath } from '../apiextensions/schema-path.ts';
 import type { Schema } from '../apiextensions/structural-schema.ts';
+import type { ValidationRule } from '../generated/types.ts';
 import type { Json } from '../meta/object.ts';
-import { compileExpression } from './compile-expression.ts';
-import type { CompileOptions, Evaluation } from './compile-expression.ts';
+import { compileExpression, type CompileOptions, type Evaluation } from './compile-expression.ts';
 
 type Run = (values: { self: Json; oldSelf: Json | undefined }, costMax: number) => Evaluation;
 

@@ -1,6 +1,5 @@
 // The standard CEL functions of Kubernetes 1.36. The table is built on first use.
-import { functionTable } from './language/declarations.ts';
-import type { Declaration, FunctionTable } from './language/declarations.ts';
+import { functionTable, type Declaration, type FunctionTable } from './language/declarations.ts';
 import { addresses } from './libraries/addresses.ts';
 import { conversions } from './libraries/conversions.ts';
 import { lists } from './libraries/lists.ts';

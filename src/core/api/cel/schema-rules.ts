@@ -1,8 +1,11 @@
 // Evaluates the x-kubernetes-validations rules of a schema (API-1010) for a value and everything
 // nested in it. One cost budget covers the whole object.
-import type { StatusCause, ValidationRule } from '../generated/types.ts';
-import { isUnchanged, correlateItem, correlateProperty } from '../apiextensions/correlation.ts';
-import type { OldAndNewValue } from '../apiextensions/correlation.ts';
+import {
+  correlateItem,
+  correlateProperty,
+  isUnchanged,
+  type OldAndNewValue,
+} from '../apiextensions/correlation.ts';
 import type { SchemaRules } from '../apiextensions/schema-rules.ts';
 import {
   isEmbedded,
@@ -10,14 +13,13 @@ import {
   memberSchema,
   propertyOf,
   someNestedSchema,
+  type Schema,
 } from '../apiextensions/structural-schema.ts';
-import type { Schema } from '../apiextensions/structural-schema.ts';
+import type { StatusCause, ValidationRule } from '../generated/types.ts';
 import { invalidValue } from '../meta/field-errors.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json } from '../meta/object.ts';
+import { isJsonObject, type Json } from '../meta/object.ts';
 import { CALL_COST_MAX, CelEvaluationError } from './compile-expression.ts';
-import { compileRule } from './compile-rule.ts';
-import type { CompiledRule } from './compile-rule.ts';
+import { compileRule, type CompiledRule } from './compile-rule.ts';
 import { failedRuleCause, ruleMessage, ruleName } from './rule-fault.ts';
 
 /** Cost that all rules about one object may have together. */

@@ -5,10 +5,9 @@ import {
   isEmbedded,
   isIntOrString,
   itemsOf,
+  type Schema,
 } from '../apiextensions/structural-schema.ts';
-import type { Schema } from '../apiextensions/structural-schema.ts';
-import { isJsonObject } from '../meta/object.ts';
-import type { Json, JsonObject } from '../meta/object.ts';
+import { isJsonObject, type Json, type JsonObject } from '../meta/object.ts';
 import * as t from './language/types.ts';
 import type { CelType } from './language/types.ts';
 import { CelMap, KeyedList, keyText } from './language/values.ts';

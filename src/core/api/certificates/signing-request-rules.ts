@@ -1,11 +1,11 @@
 // The API server's rules for CertificateSigningRequests. The server records the requester. Writes
 // to the main resource, to /status and to /approval may each change different fields.
+import { pathSegmentName } from '../core/object-meta-validation.ts';
+import { defineKind, type KindDefinition } from '../define-kind.ts';
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
 } from '../generated/types.ts';
-import { pathSegmentName } from '../core/object-meta-validation.ts';
-import { defineKind, type KindDefinition } from '../define-kind.ts';
 import {
   validateSigningRequest,
   validateSigningRequestUpdate,

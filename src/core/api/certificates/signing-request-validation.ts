@@ -1,15 +1,14 @@
 // Validates CertificateSigningRequests. Only /approval may approve or deny one, and only /status
 // may set its certificate.
-import { addAll } from '../meta/add-all.ts';
 import { X509Certificate } from 'node:crypto';
+import type { Causes } from '../core/field-rules.ts';
+import { pathSegmentName, validateMetadata } from '../core/object-meta-validation.ts';
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { pathSegmentName, validateMetadata } from '../core/object-meta-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
@@ -19,11 +18,12 @@ import {
   notSupported,
   required,
   tooLong,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 import { validateDns1123Label, validateDns1123Subdomain } from '../meta/names.ts';
-import { KEY_USAGES } from './key-usages.ts';
 import { parseCertificateRequest } from './certificate-request.ts';
+import { KEY_USAGES } from './key-usages.ts';
 
 const SPEC = fieldPath('spec');
 const CONDITIONS = fieldPath('status', 'conditions');

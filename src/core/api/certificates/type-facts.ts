@@ -1,6 +1,6 @@
 // Upstream type metadata for certificates.k8s.io that the client package lacks.
-import { KEY_USAGES } from './key-usages.ts';
 import type { GroupFacts } from '../group-facts.ts';
+import { KEY_USAGES } from './key-usages.ts';
 
 export const certificatesTypeFacts: GroupFacts = {
   models: ['V1CertificateSigningRequest'],

@@ -1,14 +1,13 @@
 // The API server's rules for leases.
-import { addAll } from '../meta/add-all.ts';
-import type { Lease, LeaseSpec, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { isBlank, nonNegative } from '../core/field-rules.ts';
+import { isBlank, nonNegative, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateObjectMeta,
   validateObjectMetaUpdate,
 } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
+import type { Lease, LeaseSpec, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, forbidden, invalidValue } from '../meta/field-errors.ts';
 
 const SPEC = fieldPath('spec');

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import type { Toleration } from '../generated/types.ts';
 import { fieldPath } from '../meta/field-errors.ts';
 import { runTimeGrowthFactor, GROWTH_MAX } from '../meta/growth.fixture.ts';
-import { validateContainerResources } from './resource-validation.ts';
 import { validateOnlyAddedTolerations } from './pod/toleration-validation.ts';
+import { validateContainerResources } from './resource-validation.ts';
 
 const PATH = fieldPath('x');
 const named = (count: number) => Array.from({ length: count }, (_, index) => `n${index}`);

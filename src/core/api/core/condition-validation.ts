@@ -11,8 +11,7 @@ import {
   type FieldPath,
 } from '../meta/field-errors.ts';
 import { validateQualifiedName } from '../meta/names.ts';
-import type { Causes } from './field-rules.ts';
-import { isBlank } from './field-rules.ts';
+import { isBlank, type Causes } from './field-rules.ts';
 
 const REASON = '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?';
 const REASON_LIMIT = 1024;

@@ -1,7 +1,7 @@
 // The API server's rules for config maps.
-import { addAll } from '../meta/add-all.ts';
-import type { ConfigMap, StatusCause } from '../generated/types.ts';
 import { defineKind } from '../define-kind.ts';
+import type { ConfigMap, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
@@ -11,8 +11,7 @@ import {
 } from '../meta/field-errors.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
 import { validateConfigMapKey } from '../meta/names.ts';
-import type { Causes } from './field-rules.ts';
-import { sortedEntries } from './field-rules.ts';
+import { sortedEntries, type Causes } from './field-rules.ts';
 import {
   subdomainName,
   validateMetadata,

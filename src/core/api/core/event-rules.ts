@@ -1,10 +1,9 @@
 // The API server's rules for core events. Their checks are few, as in upstream.
-import { addAll } from '../meta/add-all.ts';
-import type { Event, StatusCause } from '../generated/types.ts';
 import { defineKind } from '../define-kind.ts';
+import type { Event, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, invalidValue, required } from '../meta/field-errors.ts';
-import type { Causes } from './field-rules.ts';
-import { dnsSubdomain, isBlank, qualifiedName } from './field-rules.ts';
+import { dnsSubdomain, isBlank, qualifiedName, type Causes } from './field-rules.ts';
 import { subdomainName } from './object-meta-validation.ts';
 
 const SHORT_LIMIT = 128;

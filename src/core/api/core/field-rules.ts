@@ -1,11 +1,16 @@
 // Small checks that many kinds share. Each check returns a list of causes, so errors appear in the
 // order of the code. The checks are not generators, whose overhead would exceed the cost of most
 // checks.
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { compareBytewise } from '../meta/canonical-json.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { invalidForEach, invalidValue, notSupported, required } from '../meta/field-errors.ts';
+import {
+  invalidForEach,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { decodedEqual } from '../meta/json-equal.ts';
 import {
   validateDns1123Label,

@@ -1,8 +1,7 @@
 // The API server's rules for limit ranges.
-import { addAll } from '../meta/add-all.ts';
-import type { LimitRange, LimitRangeItem, StatusCause } from '../generated/types.ts';
 import { defineKind } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import type { LimitRange, LimitRangeItem, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
@@ -10,11 +9,11 @@ import {
   invalidForEach,
   invalidValue,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { validateQualifiedName } from '../meta/names.ts';
 import { compareQuantities, parseQuantity, quantityToNumber } from '../meta/quantity.ts';
-import type { Causes } from './field-rules.ts';
-import { sortedEntries } from './field-rules.ts';
+import { sortedEntries, type Causes } from './field-rules.ts';
 import { subdomainName, validateMetadata } from './object-meta-validation.ts';
 import { isOvercommitAllowed } from './resource-list.ts';
 import { validateContainerResourceName, validateResourceName } from './resource-validation.ts';

@@ -1,10 +1,9 @@
 // The API server's rules for namespaces.
-import { addAll } from '../meta/add-all.ts';
-import type { Namespace, StatusCause } from '../generated/types.ts';
 import { defineKind } from '../define-kind.ts';
+import type { Namespace, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, invalidValue } from '../meta/field-errors.ts';
-import type { Causes } from './field-rules.ts';
-import { isBlank } from './field-rules.ts';
+import { isBlank, type Causes } from './field-rules.ts';
 import {
   labelName,
   validateFinalizerName,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { create, update } from '../kind-rules.fixture.ts';
 import type { ConfigMap } from '../generated/types.ts';
+import { create, update } from '../kind-rules.fixture.ts';
 import type { JsonObject } from '../meta/object.ts';
 
 const errorsOf = (metadata: JsonObject) => create('configmaps', { metadata }).errors;

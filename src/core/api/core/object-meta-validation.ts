@@ -1,9 +1,15 @@
 // The rules of ObjectMeta that hold for every kind (API-405 … API-410).
-import { addAll } from '../meta/add-all.ts';
 import type { ObjectMeta, OwnerReference, StatusCause } from '../generated/types.ts';
 import type { NameRule } from '../kind-rules.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { fieldPath, forbidden, invalidValue, required, tooLong } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  fieldPath,
+  forbidden,
+  invalidValue,
+  required,
+  tooLong,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { validateLabels } from '../meta/labels.ts';
 import {
   validateDns1123Label,
@@ -11,8 +17,7 @@ import {
   validatePathSegmentName,
   validateQualifiedName,
 } from '../meta/names.ts';
-import type { Causes } from './field-rules.ts';
-import { immutable, nonNegative, sortedEntries } from './field-rules.ts';
+import { immutable, nonNegative, sortedEntries, type Causes } from './field-rules.ts';
 
 const METADATA = fieldPath('metadata');
 const ANNOTATIONS_LIMIT = 256 * 1024;

@@ -1,8 +1,7 @@
 // File paths in pods: relative, without `..`.
-import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { invalidValue } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import { invalidValue, type FieldPath } from '../meta/field-errors.ts';
 import type { Causes } from './field-rules.ts';
 
 /** No part of the path is `..`. */

@@ -1,12 +1,13 @@
 // The API server's rules for replication controllers and pod templates.
-import { addAll } from '../meta/add-all.ts';
+import { validateCounts } from '../apps/workload-validation.ts';
+import { defineKind, specDiffers } from '../define-kind.ts';
 import type {
   PodTemplate,
   ReplicationController,
   ReplicationControllerSpec,
   StatusCause,
 } from '../generated/types.ts';
-import { defineKind, specDiffers } from '../define-kind.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
@@ -14,20 +15,18 @@ import {
   notSupported,
   required,
 } from '../meta/field-errors.ts';
-import { dropDisabledTemplateFields } from './pod/disabled-fields.ts';
-import type { Causes } from './field-rules.ts';
-import { nonNegative } from './field-rules.ts';
+import { decodedEqual } from '../meta/json-equal.ts';
+import { simpleKind } from '../simple-kind.ts';
+import { nonNegative, type Causes } from './field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from './object-meta-validation.ts';
-import { decodedEqual } from '../meta/json-equal.ts';
+import { dropDisabledTemplateFields } from './pod/disabled-fields.ts';
 import { templateDefaults } from './pod/pod-defaults.ts';
 import { validatePodTemplate } from './pod/pod-template-validation.ts';
 import { hostnameWarnings, podTemplateWarnings } from './pod/pod-warnings.ts';
-import { simpleKind } from '../simple-kind.ts';
-import { validateCounts } from '../apps/workload-validation.ts';
 
 const SPEC = fieldPath('spec');
 const COUNTS = [

@@ -1,16 +1,14 @@
 // The API server's rules for resource quotas.
-import { addAll } from '../meta/add-all.ts';
+import { defineKind } from '../define-kind.ts';
 import type {
   ResourceQuota,
   ResourceQuotaSpec,
   ScopeSelector,
   StatusCause,
 } from '../generated/types.ts';
-import { defineKind } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { fieldPath, invalidValue, required } from '../meta/field-errors.ts';
-import type { Causes } from './field-rules.ts';
-import { requiredText, sortedEntries } from './field-rules.ts';
+import { addAll } from '../meta/add-all.ts';
+import { fieldPath, invalidValue, required, type FieldPath } from '../meta/field-errors.ts';
+import { requiredText, sortedEntries, type Causes } from './field-rules.ts';
 import {
   subdomainName,
   validateMetadata,

@@ -1,12 +1,11 @@
 // Resource requests and limits: of containers and of whole pods.
-import { addAll } from '../meta/add-all.ts';
 import type {
   CoreV1ResourceClaim,
   PodSpec,
   ResourceRequirements,
   StatusCause,
 } from '../generated/types.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   forbidden,
@@ -15,6 +14,7 @@ import {
   notFound,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { validateQualifiedName } from '../meta/names.ts';
 import {
@@ -23,8 +23,7 @@ import {
   parseQuantity,
   quantitySign,
 } from '../meta/quantity.ts';
-import type { Causes } from './field-rules.ts';
-import { dnsLabel, isBlank, NOT_NEGATIVE, sortedEntries } from './field-rules.ts';
+import { dnsLabel, isBlank, NOT_NEGATIVE, sortedEntries, type Causes } from './field-rules.ts';
 import { aggregateResources, isPodLevelResource } from './pod/pod-resources.ts';
 import {
   isExtendedResource,

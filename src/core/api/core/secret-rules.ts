@@ -1,7 +1,7 @@
 // The API server's rules for secrets.
-import { addAll } from '../meta/add-all.ts';
-import type { Secret, StatusCause } from '../generated/types.ts';
 import { defineKind } from '../define-kind.ts';
+import type { Secret, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   invalidForEach,
@@ -12,8 +12,7 @@ import {
 import { validateConfigMapKey } from '../meta/names.ts';
 import { isJsonObject } from '../meta/object.ts';
 import { DATA_LIMIT, validateImmutableData } from './config-map-rules.ts';
-import type { Causes } from './field-rules.ts';
-import { immutable, isBlank, sortedEntries } from './field-rules.ts';
+import { immutable, isBlank, sortedEntries, type Causes } from './field-rules.ts';
 import { jsonSyntaxError } from './json-syntax-error.ts';
 import {
   subdomainName,

@@ -1,6 +1,6 @@
 // The API server's rules for service accounts.
-import type { ServiceAccount } from '../generated/types.ts';
 import { defineKind } from '../define-kind.ts';
+import type { ServiceAccount } from '../generated/types.ts';
 import type { Causes } from './field-rules.ts';
 import {
   subdomainName,

@@ -1,13 +1,4 @@
 // The API server's rules for endpoint slices.
-import { addAll } from '../meta/add-all.ts';
-import type {
-  Endpoint,
-  EndpointHints,
-  EndpointSlice,
-  EndpointSlicePort,
-  StatusCause,
-} from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -15,16 +6,24 @@ import {
   isBlank,
   qualifiedName,
   requiredOneOf,
+  type Causes,
 } from '../core/field-rules.ts';
+import { subdomainName, validateMetadata } from '../core/object-meta-validation.ts';
 import {
   validateCanonicalIp,
   validateEndpointIp,
   validateIp,
 } from '../core/service/ip-validation.ts';
 import { ipWarnings } from '../core/service/ip-warnings.ts';
-import { subdomainName, validateMetadata } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import type {
+  Endpoint,
+  EndpointHints,
+  EndpointSlice,
+  EndpointSlicePort,
+  StatusCause,
+} from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
@@ -32,6 +31,7 @@ import {
   invalidValue,
   required,
   tooMany,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { isIpv4, isIpv6 } from '../meta/ip-address.ts';
 import { semanticEqual } from '../meta/json-equal.ts';

@@ -1,8 +1,8 @@
 // Converts between the Events of events.k8s.io and core Events, which hold the same data under
 // different field names.
-import type { StoredVersionConversion } from '../stored-version-conversion.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import { events } from '../resources.ts';
+import type { StoredVersionConversion } from '../stored-version-conversion.ts';
 
 /** Renamed fields: the events.k8s.io name, then the core name. */
 const NAMES: readonly (readonly [shown: string, stored: string])[] = [

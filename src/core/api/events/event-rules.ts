@@ -1,15 +1,14 @@
 // The API server's rules for events of events.k8s.io: stricter than those of core events.
-import { addAll } from '../meta/add-all.ts';
-import type { EventsV1Event, ObjectReference, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { immutable, isBlank } from '../core/field-rules.ts';
+import { validateEventTextFields } from '../core/event-rules.ts';
+import { immutable, isBlank, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
-import { validateEventTextFields } from '../core/event-rules.ts';
 import { defineKind } from '../define-kind.ts';
+import type { EventsV1Event, ObjectReference, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, GoStruct, invalidValue, required } from '../meta/field-errors.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 

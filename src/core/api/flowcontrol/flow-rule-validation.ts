@@ -1,5 +1,5 @@
 // Validates the rules of a FlowSchema.
-import { addAll } from '../meta/add-all.ts';
+import { dnsLabel, dnsSubdomain, isBlank, type Causes } from '../core/field-rules.ts';
 import type {
   FlowSchemaSubject,
   NonResourcePolicyRule,
@@ -8,10 +8,14 @@ import type {
   ServiceAccountSubject,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsLabel, dnsSubdomain, isBlank } from '../core/field-rules.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { forbidden, invalidValue, notSupported, required } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
+import {
+  forbidden,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { validateDns1123Label } from '../meta/names.ts';
 
 const ALL = '*';

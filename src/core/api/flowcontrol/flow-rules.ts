@@ -1,6 +1,7 @@
 // The rules for FlowSchemas and PriorityLevelConfigurations. The server stores them but does not
 // enforce them.
-import { addAll } from '../meta/add-all.ts';
+import { dnsSubdomain, isBlank, type Causes } from '../core/field-rules.ts';
+import { subdomainName, validateMetadata } from '../core/object-meta-validation.ts';
 import type {
   ExemptPriorityLevelConfiguration,
   FlowSchema,
@@ -11,10 +12,7 @@ import type {
   QueuingConfiguration,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsSubdomain, isBlank } from '../core/field-rules.ts';
-import { subdomainName, validateMetadata } from '../core/object-meta-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
@@ -22,6 +20,7 @@ import {
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { simpleKind } from '../simple-kind.ts';
 import { validateFlowRule } from './flow-rule-validation.ts';

@@ -1,11 +1,10 @@
 // The state of one decoding: the current path, the unknown fields, and the style of errors.
-import { FIELD_WARNINGS_MAX } from './parse-json.ts';
 import { embeddedIn, goStruct, goTypeName } from './go-names.ts';
-import { isNumber } from './object.ts';
-import type { Json } from './object.ts';
+import { isNumber, type Json } from './object.ts';
+import { FIELD_WARNINGS_MAX } from './parse-json.ts';
 import { jsonKind } from './patch/patch-error.ts';
-import type { TypeModel, TypeRef } from './type-model.ts';
 import { QuantityError } from './quantity.ts';
+import type { TypeModel, TypeRef } from './type-model.ts';
 
 /** Members and positions from the root of an object to a value. */
 export type ValuePath = readonly (string | number)[];

@@ -14,8 +14,13 @@ import { decodeQuantity, scalarDecoders, zeroValues, type Decoder } from './deco
 import { alwaysPresent, holdsQuantity, omitsZero, isPointerField } from './go-shape.ts';
 import { isJsonObject, setMember, type Json, type JsonObject } from './object.ts';
 import { FIELD_WARNINGS_MAX, membersIfDuplicate, type JsonMember } from './parse-json.ts';
-import { builtinTypes, type FieldModel, type ObjectType } from './type-model.ts';
-import type { TypeModel, TypeRef } from './type-model.ts';
+import {
+  builtinTypes,
+  type FieldModel,
+  type ObjectType,
+  type TypeModel,
+  type TypeRef,
+} from './type-model.ts';
 
 interface FieldDecoder {
   readonly decode: Decoder;

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { age, humanDuration } from './duration.ts';
 import {
   checkFieldSelector,
   matchesFields,
   parseFieldSelector,
   requiredFieldValue,
 } from './field-selector.ts';
-import { age, humanDuration } from './duration.ts';
 
 const pod: Record<string, string> = { 'spec.nodeName': 'n', 'status.phase': 'Running' };
 const matches = (text: string) => matchesFields(parseFieldSelector(text), (field) => pod[field]);

@@ -1,7 +1,6 @@
 // Rules of docs/semantics/kubernetes-api.md about reasons of failures.
 import { expect, test } from 'vitest';
-import { isExpired, isNotFound, statusError } from './status-error.ts';
-import type { StatusReason } from './status-error.ts';
+import { isExpired, isNotFound, statusError, type StatusReason } from './status-error.ts';
 
 test('API-316: Gone and Expired are both 410, and isExpired() accepts both', () => {
   for (const reason of ['Gone', 'Expired'] as const) {

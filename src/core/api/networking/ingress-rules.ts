@@ -1,5 +1,13 @@
 // The API server's rules for ingresses.
-import { addAll } from '../meta/add-all.ts';
+import { dnsSubdomain, isBlank, portNumber, type Causes } from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
+import { validateIp } from '../core/service/ip-validation.ts';
+import { loadBalancerWarnings } from '../core/service/ip-warnings.ts';
+import { defineKind, specDiffers } from '../define-kind.ts';
 import type {
   HTTPIngressPath,
   Ingress,
@@ -11,23 +19,14 @@ import type {
   TypedLocalObjectReference,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsSubdomain, isBlank, portNumber } from '../core/field-rules.ts';
-import { validateIp } from '../core/service/ip-validation.ts';
-import { loadBalancerWarnings } from '../core/service/ip-warnings.ts';
-import {
-  subdomainName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import { defineKind, specDiffers } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   invalidForEach,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { parseIp } from '../meta/ip-address.ts';
 import {

@@ -1,5 +1,13 @@
 // The API server's rules for network policies.
-import { addAll } from '../meta/add-all.ts';
+import { isBlank, oneOf, portNumber, portNumberOrName, type Causes } from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
+import { isStrictSubnet, parsesAsCidr, validateCidr } from '../core/service/ip-validation.ts';
+import { cidrWarnings } from '../core/service/ip-warnings.ts';
+import { defineKind, specDiffers } from '../define-kind.ts';
 import type {
   IPBlock,
   NetworkPolicy,
@@ -8,23 +16,14 @@ import type {
   NetworkPolicySpec,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { isBlank, oneOf, portNumber, portNumberOrName } from '../core/field-rules.ts';
-import { isStrictSubnet, parsesAsCidr, validateCidr } from '../core/service/ip-validation.ts';
-import { cidrWarnings } from '../core/service/ip-warnings.ts';
-import {
-  subdomainName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import { defineKind, specDiffers } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 

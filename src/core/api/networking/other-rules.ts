@@ -1,5 +1,23 @@
 // The API server's rules for ingress classes, IP addresses and service ranges.
-import { addAll } from '../meta/add-all.ts';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  domainPrefixedPath,
+  immutable,
+  IMMUTABLE,
+  isBlank,
+  type Causes,
+} from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
+import {
+  parsesAsCidr,
+  validateCanonicalCidr,
+  validateCanonicalIp,
+} from '../core/service/ip-validation.ts';
 import type {
   IPAddress,
   IngressClass,
@@ -8,26 +26,7 @@ import type {
   ServiceCIDR,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import {
-  dnsLabel,
-  dnsSubdomain,
-  domainPrefixedPath,
-  immutable,
-  IMMUTABLE,
-  isBlank,
-} from '../core/field-rules.ts';
-import {
-  parsesAsCidr,
-  validateCanonicalCidr,
-  validateCanonicalIp,
-} from '../core/service/ip-validation.ts';
-import {
-  subdomainName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
@@ -37,6 +36,7 @@ import {
   notSupported,
   required,
   tooLong,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { goQuote } from '../meta/go-quote.ts';
 import { isIpv6 } from '../meta/ip-address.ts';

@@ -1,6 +1,5 @@
 // The IngressClass and GatewayClass of the built-in controllers.
-import type { GatewayClass } from '../gateway/gateway-resources.ts';
-import { GATEWAY_GROUP } from '../gateway/gateway-resources.ts';
+import { GATEWAY_GROUP, type GatewayClass } from '../gateway/gateway-resources.ts';
 import type { Ingress, IngressClass } from '../generated/types.ts';
 import { nameOf } from '../meta/object.ts';
 

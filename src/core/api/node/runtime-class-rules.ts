@@ -1,18 +1,16 @@
 // The API server's rules for runtime classes.
-import { addAll } from '../meta/add-all.ts';
-import type { RuntimeClass, Toleration, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsLabel, immutable, isBlank, sortedEntries } from '../core/field-rules.ts';
+import { dnsLabel, immutable, isBlank, sortedEntries, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateObjectMeta,
   validateObjectMetaUpdate,
 } from '../core/object-meta-validation.ts';
-import { validateContainerResources } from '../core/resource-validation.ts';
 import { deprecatedNodeLabelWarning } from '../core/pod/scheduling-warnings.ts';
 import { validateTolerations } from '../core/pod/toleration-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { duplicate, fieldPath, required } from '../meta/field-errors.ts';
+import { validateContainerResources } from '../core/resource-validation.ts';
+import type { RuntimeClass, Toleration, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
+import { duplicate, fieldPath, required, type FieldPath } from '../meta/field-errors.ts';
 import { validateLabels } from '../meta/labels.ts';
 import { simpleKind } from '../simple-kind.ts';
 

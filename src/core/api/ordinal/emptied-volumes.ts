@@ -2,8 +2,8 @@
 // A StatefulSet refuses most of them, because its claim templates are immutable.
 import { nameOf } from '../meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from './any-set.ts';
-import { memberClaims, memberTemplate } from './overrides.ts';
 import { claimName } from './members.ts';
+import { memberClaims, memberTemplate } from './overrides.ts';
 
 /**
  * On a set: the accepted changes as `OLD:NEW`, separated by commas. Each names the new volume too,

@@ -2,9 +2,9 @@
 // later command can resume the move.
 import { memoized } from '../../base/pure/memoize.ts';
 import type { ManagedFieldsEntry, PodSpec } from '../generated/types.ts';
-import type { AnySet, AnySetSpec } from './any-set.ts';
 import { fnv32 } from '../meta/fnv.ts';
 import { uidOf } from '../meta/object.ts';
+import type { AnySet, AnySetSpec } from './any-set.ts';
 import { claimNames, ordinalsOf, ordinalState } from './members.ts';
 
 /** The annotation with the MoveRecord, on the source ("home") set. */

@@ -3,10 +3,10 @@
 // it is converted to the other kind.
 import { type FeatureGateContext, statefulSetDefaults } from '../apps/statefulset-defaults.ts';
 import type { StatefulSet } from '../generated/types.ts';
-import { decodeObject } from '../meta/decode.ts';
-import { deepFreeze, type Json } from '../meta/object.ts';
 import { DecodeError, decodeFault } from '../meta/decode-context.ts';
+import { decodeObject } from '../meta/decode.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
+import { deepFreeze, type Json } from '../meta/object.ts';
 import type { AnySet } from './any-set.ts';
 import { withoutNullFields } from './null-fields.ts';
 import {

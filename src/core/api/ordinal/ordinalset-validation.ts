@@ -9,9 +9,9 @@ import { type FieldPath, fieldPath } from '../meta/field-errors.ts';
 import type { Json } from '../meta/object.ts';
 import type { AnySet, AnySetOverride, AnySetSpec, OrdinalRange } from './any-set.ts';
 import { clusterFaults } from './cluster-validation.ts';
+import { parseRange } from './ordinal-ranges.ts';
 import { decodeErrorOf } from './ordinalset-defaults.ts';
 import { memberClaims, memberTemplate } from './overrides.ts';
-import { parseRange } from './ordinal-ranges.ts';
 import { limitFaults } from './set-limits.ts';
 
 /**

@@ -1,7 +1,7 @@
 // Finds the claim templates whose PVCs stay empty, because no container mounts them.
+import type { PodTemplateSpec } from '../generated/types.ts';
 import { nameOf } from '../meta/object.ts';
 import type { AnySet } from './any-set.ts';
-import type { PodTemplateSpec } from '../generated/types.ts';
 
 export function unmountedClaimTemplates({ spec }: AnySet): string[] {
   const patches = (spec?.overrides ?? []).map(

@@ -1,15 +1,20 @@
 // The API server's rules for pod disruption budgets.
-import { addAll } from '../meta/add-all.ts';
+import { validateConditions } from '../core/condition-validation.ts';
+import {
+  atMostHundredPercent,
+  intOrPercent,
+  nonNegative,
+  oneOf,
+  type Causes,
+} from '../core/field-rules.ts';
+import { subdomainName } from '../core/object-meta-validation.ts';
+import { defineKind, specDiffers } from '../define-kind.ts';
 import type {
   PodDisruptionBudget,
   PodDisruptionBudgetSpec,
   StatusCause,
 } from '../generated/types.ts';
-import { validateConditions } from '../core/condition-validation.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { atMostHundredPercent, intOrPercent, nonNegative, oneOf } from '../core/field-rules.ts';
-import { subdomainName } from '../core/object-meta-validation.ts';
-import { defineKind, specDiffers } from '../define-kind.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, invalidValue } from '../meta/field-errors.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 

@@ -1,6 +1,6 @@
 // Charges a write to the quotas of its namespace, or reports which one it exceeds.
-import type { ResourceQuota } from '../generated/types.ts';
 import { addResources, type ResourceList } from '../core/resource-list.ts';
+import type { ResourceQuota } from '../generated/types.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import {
   compareQuantities,

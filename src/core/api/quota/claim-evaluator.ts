@@ -1,13 +1,18 @@
 // How quotas count persistent volume claims: their number and storage, in all and by class.
+import type { ResourceList } from '../core/resource-list.ts';
 import type {
   PersistentVolumeClaim,
   ScopedResourceSelectorRequirement,
 } from '../generated/types.ts';
-import type { ResourceList } from '../core/resource-list.ts';
-import { compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
-import { quantityValue, wholeQuantity } from '../meta/quantity.ts';
-import { matchesScopeValue } from './quota-scope.ts';
+import {
+  compareQuantities,
+  formatQuantity,
+  parseQuantity,
+  quantityValue,
+  wholeQuantity,
+} from '../meta/quantity.ts';
 import type { QuotaEvaluator } from './quota-evaluator.ts';
+import { matchesScopeValue } from './quota-scope.ts';
 
 const NUMBER = 'persistentvolumeclaims';
 const STORAGE = 'requests.storage';

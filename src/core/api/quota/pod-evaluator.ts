@@ -1,11 +1,21 @@
 // How quotas count pods: their number, and what their containers request and are limited to.
 // Terminated pods, and those past their deletion grace period, only count as objects.
-import { secondsToMs } from '../meta/duration.ts';
-import type { Container, Pod, ScopedResourceSelectorRequirement } from '../generated/types.ts';
-import type { PodAffinityTerm, PodSpec } from '../generated/types.ts';
 import { aggregateResources, isPodLevelResource, podQosClass } from '../core/pod/pod-resources.ts';
-import { addResources, isExtendedResource, isHugePages } from '../core/resource-list.ts';
-import { isNativeResource, type ResourceList } from '../core/resource-list.ts';
+import {
+  addResources,
+  isExtendedResource,
+  isHugePages,
+  isNativeResource,
+  type ResourceList,
+} from '../core/resource-list.ts';
+import type {
+  Container,
+  Pod,
+  PodAffinityTerm,
+  PodSpec,
+  ScopedResourceSelectorRequirement,
+} from '../generated/types.ts';
+import { secondsToMs } from '../meta/duration.ts';
 import type { QuotaEvaluator } from './quota-evaluator.ts';
 import { matchesScopeValue } from './quota-scope.ts';
 

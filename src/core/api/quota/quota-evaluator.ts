@@ -1,7 +1,7 @@
 // Computes the quota usage of one kind. Admission and the quota controller share the evaluator, so
 // their totals agree.
-import type { ScopedResourceSelectorRequirement } from '../generated/types.ts';
 import type { ResourceList } from '../core/resource-list.ts';
+import type { ScopedResourceSelectorRequirement } from '../generated/types.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 
 /** A write as quotas see it. */

@@ -1,6 +1,6 @@
 // How quotas count services: all, those with a load balancer, and their node ports.
-import type { Service } from '../generated/types.ts';
 import type { ResourceList } from '../core/resource-list.ts';
+import type { Service } from '../generated/types.ts';
 import type { QuotaEvaluator } from './quota-evaluator.ts';
 
 const NAMES: readonly string[] = [

@@ -1,6 +1,6 @@
 // Sums the quota usage of a namespace's objects.
-import type { ResourceQuota } from '../generated/types.ts';
 import { addResources, type ResourceList } from '../core/resource-list.ts';
+import type { ResourceQuota } from '../generated/types.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import type { QuotaEvaluator } from './quota-evaluator.ts';
 import { inScopesOf } from './quota-scope.ts';

@@ -1,12 +1,4 @@
 // The API server's rules for RoleBinding and ClusterRoleBinding (API-1105).
-import { addAll } from '../meta/add-all.ts';
-import type {
-  ClusterRoleBinding,
-  RbacSubject,
-  RoleBinding,
-  RoleRef,
-  StatusCause,
-} from '../generated/types.ts';
 import { isBlank, type Causes } from '../core/field-rules.ts';
 import {
   pathSegmentName,
@@ -15,7 +7,15 @@ import {
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
+import type {
+  ClusterRoleBinding,
+  RbacSubject,
+  RoleBinding,
+  RoleRef,
+  StatusCause,
+} from '../generated/types.ts';
 import type { KindRules } from '../kind-rules.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   invalidForEach,

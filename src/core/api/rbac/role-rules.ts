@@ -1,6 +1,4 @@
 // The API server's rules for Role and ClusterRole (API-1105).
-import { addAll } from '../meta/add-all.ts';
-import type { ClusterRole, PolicyRule, Role, StatusCause } from '../generated/types.ts';
 import type { Causes } from '../core/field-rules.ts';
 import {
   pathSegmentName,
@@ -8,7 +6,9 @@ import {
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
+import type { ClusterRole, PolicyRule, Role, StatusCause } from '../generated/types.ts';
 import type { KindRules } from '../kind-rules.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, invalidValue, required, type FieldPath } from '../meta/field-errors.ts';
 import { validateLabelSelector } from '../meta/labels.ts';
 

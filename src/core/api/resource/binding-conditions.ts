@@ -1,7 +1,6 @@
 // Conditions that a device waits for before its pod is bound to a node.
+import { qualifiedName, type Causes } from '../core/field-rules.ts';
 import type { DeviceRequestAllocationResult, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { qualifiedName } from '../core/field-rules.ts';
 import { addAll } from '../meta/add-all.ts';
 import { duplicate, invalidValue, type FieldPath } from '../meta/field-errors.ts';
 import { checkList } from './check-list.ts';

@@ -1,12 +1,12 @@
 // Validates the capacities of a shared device, and the policies that limit how much one claim may
 // request.
+import type { Causes } from '../core/field-rules.ts';
 import type {
   CapacityRequestPolicy,
   CapacityRequestPolicyRange,
   DeviceCapacity,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
 import { addAll } from '../meta/add-all.ts';
 import { forbidden, invalidValue, required, type FieldPath } from '../meta/field-errors.ts';
 import {

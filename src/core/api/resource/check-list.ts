@@ -1,7 +1,6 @@
 // Validates the bounded lists and maps of Dynamic Resource Allocation.
+import { sortedEntries, type Causes } from '../core/field-rules.ts';
 import type { StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { sortedEntries } from '../core/field-rules.ts';
 import { addAll } from '../meta/add-all.ts';
 import { duplicate, tooMany, type FieldPath } from '../meta/field-errors.ts';
 

@@ -1,18 +1,17 @@
 // The API server's rules for resource claims and their templates.
-import type {
-  DeviceToleration,
-  ResourceClaim,
-  ResourceClaimSpec,
-  ResourceClaimTemplate,
-} from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { immutable } from '../core/field-rules.ts';
+import { immutable, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
   validateTemplateMetadata,
 } from '../core/object-meta-validation.ts';
+import type {
+  DeviceToleration,
+  ResourceClaim,
+  ResourceClaimSpec,
+  ResourceClaimTemplate,
+} from '../generated/types.ts';
 import { fieldPath } from '../meta/field-errors.ts';
 import { simpleKind } from '../simple-kind.ts';
 import { dropFreedDevices, validateClaimStatus } from './claim-status-validation.ts';

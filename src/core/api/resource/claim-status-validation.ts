@@ -1,4 +1,15 @@
 // Validates the status of a ResourceClaim: its allocation, device statuses and consumers.
+import { validateConditions } from '../core/condition-validation.ts';
+import {
+  dnsLabel,
+  immutable,
+  requiredOneOf,
+  requiredText,
+  type Causes,
+} from '../core/field-rules.ts';
+import { validateNodeSelector } from '../core/node/node-selector-validation.ts';
+import { validateInterfaceAddress } from '../core/service/ip-validation.ts';
+import { validateDriverName } from '../core/volume/volume-validation.ts';
 import type {
   AllocatedDeviceStatus,
   AllocationResult,
@@ -10,12 +21,6 @@ import type {
   ResourceClaimStatus,
   StatusCause,
 } from '../generated/types.ts';
-import { validateConditions } from '../core/condition-validation.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsLabel, immutable, requiredOneOf, requiredText } from '../core/field-rules.ts';
-import { validateInterfaceAddress } from '../core/service/ip-validation.ts';
-import { validateNodeSelector } from '../core/node/node-selector-validation.ts';
-import { validateDriverName } from '../core/volume/volume-validation.ts';
 import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,

@@ -1,4 +1,12 @@
 // Validates a ResourceClaim's device requests, constraints and driver configuration.
+import {
+  dnsLabel,
+  dnsSubdomain,
+  isBlank,
+  qualifiedName,
+  type Causes,
+} from '../core/field-rules.ts';
+import { validateDriverName } from '../core/volume/volume-validation.ts';
 import type {
   DeviceClaim,
   DeviceClaimConfiguration,
@@ -12,9 +20,6 @@ import type {
   ResourceClaimSpec,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsLabel, dnsSubdomain, isBlank, qualifiedName } from '../core/field-rules.ts';
-import { validateDriverName } from '../core/volume/volume-validation.ts';
 import { addAll } from '../meta/add-all.ts';
 import {
   invalidForEach,

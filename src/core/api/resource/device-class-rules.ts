@@ -1,12 +1,12 @@
 // The API server's rules for device classes.
-import { isExtendedResourceName } from '../core/resource-validation.ts';
-import type { DeviceClass, DeviceClassConfiguration, StatusCause } from '../generated/types.ts';
 import type { Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
+import { isExtendedResourceName } from '../core/resource-validation.ts';
+import type { DeviceClass, DeviceClassConfiguration, StatusCause } from '../generated/types.ts';
 import { addAll } from '../meta/add-all.ts';
 import { fieldPath, invalidValue, type FieldPath } from '../meta/field-errors.ts';
 import { simpleKind } from '../simple-kind.ts';

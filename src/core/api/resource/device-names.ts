@@ -1,8 +1,7 @@
 // Validates DRA pool names, attribute names, share IDs and driver data.
-import type { StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsLabel, dnsSubdomain } from '../core/field-rules.ts';
+import { dnsLabel, dnsSubdomain, type Causes } from '../core/field-rules.ts';
 import { validateDriverName } from '../core/volume/volume-validation.ts';
+import type { StatusCause } from '../generated/types.ts';
 import { addAll } from '../meta/add-all.ts';
 import { jsonText } from '../meta/exact-json.ts';
 import {
@@ -12,8 +11,8 @@ import {
   tooLong,
   type FieldPath,
 } from '../meta/field-errors.ts';
-import { isJsonObject, type Json } from '../meta/object.ts';
 import { validateCIdentifier } from '../meta/names.ts';
+import { isJsonObject, type Json } from '../meta/object.ts';
 
 const POOL_MAX = 253;
 const ID_MAX = 32;

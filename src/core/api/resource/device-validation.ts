@@ -1,4 +1,11 @@
 // Validates one device of a ResourceSlice.
+import {
+  dnsLabel,
+  isBlank,
+  qualifiedName,
+  requiredOneOf,
+  type Causes,
+} from '../core/field-rules.ts';
 import type {
   Device,
   DeviceAttribute,
@@ -6,8 +13,6 @@ import type {
   DeviceTaint,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsLabel, isBlank, qualifiedName, requiredOneOf } from '../core/field-rules.ts';
 import { addAll } from '../meta/add-all.ts';
 import {
   invalidForEach,

@@ -1,8 +1,7 @@
 // Validates the node selection of a ResourceSlice, or of one of its devices.
-import type { NodeSelector, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsSubdomain } from '../core/field-rules.ts';
+import { dnsSubdomain, type Causes } from '../core/field-rules.ts';
 import { validateNodeSelector } from '../core/node/node-selector-validation.ts';
+import type { NodeSelector, StatusCause } from '../generated/types.ts';
 import { addAll } from '../meta/add-all.ts';
 import { invalidValue, type FieldPath } from '../meta/field-errors.ts';
 

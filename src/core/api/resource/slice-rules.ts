@@ -1,4 +1,8 @@
 // The API server's rules for ResourceSlices, in which drivers publish their devices.
+import { immutable, nonNegative, positive, type Causes } from '../core/field-rules.ts';
+import { asInternalGoTerm } from '../core/node/node-selector-validation.ts';
+import { validateMetadataUpdate } from '../core/object-meta-validation.ts';
+import { validateDriverName } from '../core/volume/volume-validation.ts';
 import type {
   CounterSet,
   Device,
@@ -7,11 +11,6 @@ import type {
   ResourceSliceSpec,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { immutable, nonNegative, positive } from '../core/field-rules.ts';
-import { asInternalGoTerm } from '../core/node/node-selector-validation.ts';
-import { validateMetadataUpdate } from '../core/object-meta-validation.ts';
-import { validateDriverName } from '../core/volume/volume-validation.ts';
 import { addAll } from '../meta/add-all.ts';
 import { fieldPath, invalidValue, required } from '../meta/field-errors.ts';
 import { goQuote } from '../meta/go-quote.ts';

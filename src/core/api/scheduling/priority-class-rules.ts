@@ -1,14 +1,13 @@
 // The API server's rules for PriorityClasses, and the two system classes that every cluster has.
-import { addAll } from '../meta/add-all.ts';
-import type { PriorityClass, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { immutable, oneOf } from '../core/field-rules.ts';
+import { immutable, oneOf, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
 import { defineKind } from '../define-kind.ts';
+import type { PriorityClass, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { fieldPath, forbidden } from '../meta/field-errors.ts';
 
 const SYSTEM_PREFIX = 'system-';

@@ -1,5 +1,12 @@
 // The API server's rules for VolumeAttachments and VolumeAttributesClasses.
-import { addAll } from '../meta/add-all.ts';
+import { dnsSubdomain, type Causes } from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
+import { validateVolumeSpec } from '../core/volume/persistent-volume-validation.ts';
+import { validateDriverName } from '../core/volume/volume-validation.ts';
 import type {
   VolumeAttachment,
   VolumeAttachmentSource,
@@ -9,17 +16,15 @@ import type {
   VolumeError,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { dnsSubdomain } from '../core/field-rules.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
-  subdomainName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import { validateVolumeSpec } from '../core/volume/persistent-volume-validation.ts';
-import { validateDriverName } from '../core/volume/volume-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { fieldPath, forbidden, invalidValue, required, tooLong } from '../meta/field-errors.ts';
+  fieldPath,
+  forbidden,
+  invalidValue,
+  required,
+  tooLong,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 import { simpleKind } from '../simple-kind.ts';
 import { validateParameters, validateProvisioner } from './storage-class-rules.ts';

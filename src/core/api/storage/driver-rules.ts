@@ -1,5 +1,21 @@
 // The API server's rules for CSIDriver, CSINode and CSIStorageCapacity.
-import { addAll } from '../meta/add-all.ts';
+import {
+  dnsSubdomain,
+  immutable,
+  nonNegative,
+  NOT_NEGATIVE,
+  oneOf,
+  qualifiedName,
+  requiredText,
+  type Causes,
+} from '../core/field-rules.ts';
+import {
+  subdomainName,
+  validateMetadata,
+  validateMetadataUpdate,
+} from '../core/object-meta-validation.ts';
+import { labelSelectorWarnings } from '../core/pod/scheduling-warnings.ts';
+import { validateDriverName } from '../core/volume/volume-validation.ts';
 import type {
   CSIDriver,
   CSIDriverSpec,
@@ -9,30 +25,14 @@ import type {
   StorageV1TokenRequest,
   StatusCause,
 } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import {
-  dnsSubdomain,
-  immutable,
-  nonNegative,
-  NOT_NEGATIVE,
-  oneOf,
-  qualifiedName,
-  requiredText,
-} from '../core/field-rules.ts';
-import {
-  subdomainName,
-  validateMetadata,
-  validateMetadataUpdate,
-} from '../core/object-meta-validation.ts';
-import { labelSelectorWarnings } from '../core/pod/scheduling-warnings.ts';
-import { validateDriverName } from '../core/volume/volume-validation.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
+import { addAll } from '../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../meta/field-errors.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 import { validateLabelSelector } from '../meta/labels.ts';

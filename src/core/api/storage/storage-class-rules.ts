@@ -1,8 +1,5 @@
 // The API server's rules for storage classes.
-import { addAll } from '../meta/add-all.ts';
-import type { StorageClass, TopologySelectorTerm, StatusCause } from '../generated/types.ts';
-import type { Causes } from '../core/field-rules.ts';
-import { immutable, isBlank, oneOf, qualifiedName } from '../core/field-rules.ts';
+import { immutable, isBlank, oneOf, qualifiedName, type Causes } from '../core/field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
@@ -10,9 +7,17 @@ import {
 } from '../core/object-meta-validation.ts';
 import { deprecatedNodeLabelWarning } from '../core/pod/scheduling-warnings.ts';
 import { defineKind } from '../define-kind.ts';
-import type { FieldPath } from '../meta/field-errors.ts';
-import { duplicate, fieldPath, invalidValue, required, tooLong } from '../meta/field-errors.ts';
+import type { StorageClass, TopologySelectorTerm, StatusCause } from '../generated/types.ts';
+import { addAll } from '../meta/add-all.ts';
 import { canonicalJson } from '../meta/canonical-json.ts';
+import {
+  duplicate,
+  fieldPath,
+  invalidValue,
+  required,
+  tooLong,
+  type FieldPath,
+} from '../meta/field-errors.ts';
 
 const PARAMETER_COUNT_LIMIT = 512;
 const PARAMETER_SIZE_LIMIT = 256 * 1024;

@@ -1,7 +1,7 @@
 // Applying the reported removals and additions to the first list always gives the second.
 import { expect, test } from 'vitest';
-import { changesBetween, ListMemory } from './list-memory.ts';
 import { seededRandom } from '../random.ts';
+import { changesBetween, ListMemory } from './list-memory.ts';
 
 const itemsFrom = (first: number, count: number) =>
   Array.from({ length: count }, (_, index) => ({ id: first + index }));

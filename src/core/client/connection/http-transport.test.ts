@@ -1,18 +1,16 @@
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { StatusError } from '../../api/meta/status-error.ts';
-import { issueClient, issueServer, makeAuthority } from '../../pki/certificate-authority.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OrdinalError } from '../../base/errors.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { ManualClock } from '../../base/manual-clock.ts';
-import type { HttpTransportOptions } from './http-transport.ts';
-import { createHttpTransport } from './http-transport.ts';
+import { issueClient, issueServer, makeAuthority } from '../../pki/certificate-authority.ts';
 import type { Transport, WatchEvent } from '../transport.ts';
+import { createHttpTransport, type HttpTransportOptions } from './http-transport.ts';
 
 /** Waits until `check` throws no more. */
 const soon = (check: () => void) => vi.waitFor(check, { timeout: 20_000 });

@@ -6,19 +6,23 @@ import type { buildConnector, Dispatcher } from 'undici';
 import { canonicalJson } from '../../api/meta/canonical-json.ts';
 import { jsonText } from '../../api/meta/exact-json.ts';
 import type { Json } from '../../api/meta/object.ts';
-import type { Clock } from '../../base/clock.ts';
-import { sleep, keepAlive } from '../../base/clock.ts';
+import { keepAlive, sleep, type Clock } from '../../base/clock.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
+import type {
+  Transport,
+  TransportRequest,
+  WatchEvent,
+  WatchHandler,
+  WatchStream,
+} from '../transport.ts';
 import type { RequestHeaders } from './impersonation.ts';
 import { LineSplitter } from './line-splitter.ts';
 import { ListParser } from './list-parser.ts';
 import { proxyFor, type Environment } from './proxy.ts';
 import { parseObject, refusalFrom } from './refusal.ts';
-import { tlsOptions, type TlsSettings } from './tls-options.ts';
 import { renewableAgent, type ClientIdentity } from './renewed-agent.ts';
-import type { Transport, TransportRequest, WatchEvent, WatchHandler } from '../transport.ts';
-import type { WatchStream } from '../transport.ts';
+import { tlsOptions, type TlsSettings } from './tls-options.ts';
 
 /** Where and as whom to connect; what loadKubeconfig and loadInClusterConfig return. */
 export interface HttpConnection extends TlsSettings {

@@ -7,8 +7,7 @@ import { seededRandom } from '../../base/random.ts';
 import type { Client } from '../client.ts';
 import { createClient } from '../create-client.ts';
 import type { WatchEvent } from '../transport.ts';
-import type { FakeApi } from './fake-api.ts';
-import { createFakeApi } from './fake-api.ts';
+import { createFakeApi, type FakeApi } from './fake-api.ts';
 
 let clock: ManualClock;
 let api: FakeApi;

@@ -2,31 +2,33 @@
 // (bookmarks, initial events, selectors), create, update, patch, delete, binding, with faults on
 // demand. No validation, defaulting or admission: for those use the real server.
 import type { DeleteOptions } from '../../api/generated/types.ts';
-import type { Json, JsonObject, KubernetesObject } from '../../api/meta/object.ts';
-import { nameOf } from '../../api/meta/object.ts';
+import {
+  nameOf,
+  type Json,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../api/meta/object.ts';
 import { applyJsonPatch } from '../../api/meta/patch/json-patch.ts';
 import { applyMergePatch } from '../../api/meta/patch/merge-patch.ts';
 import { applyStrategicMerge } from '../../api/meta/patch/strategic-merge.ts';
-import { builtinTypes } from '../../api/meta/type-model.ts';
 import { alreadyExists, notFound, statusError } from '../../api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { groupVersion } from '../../api/resource-definition.ts';
+import { builtinTypes } from '../../api/meta/type-model.ts';
+import { groupVersion, type ResourceDefinition } from '../../api/resource-definition.ts';
 import { builtinResources } from '../../api/resources.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { unlessAborted } from '../abort.ts';
 import type { Transport, TransportRequest } from '../transport.ts';
-import type { FakeObject } from './fake-objects.ts';
 import {
-  objectAfterCreate,
-  objectAfterUpdate,
-  objectAfterDelete,
   isRemovable,
   isSameObject,
+  objectAfterCreate,
+  objectAfterDelete,
+  objectAfterUpdate,
+  withVersion,
+  type FakeObject,
 } from './fake-objects.ts';
-import { withVersion } from './fake-objects.ts';
-import type { FakeRoute } from './fake-route.ts';
-import { parseRoute, selects } from './fake-route.ts';
+import { parseRoute, selects, type FakeRoute } from './fake-route.ts';
 import { FakeWatches } from './fake-watches.ts';
 
 export interface FakeApi {

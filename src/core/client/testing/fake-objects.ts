@@ -1,15 +1,18 @@
 // What the fake API server does to one object on create, update and delete: the rules of
 // kubernetes-api.md that informers and controllers can see, without validation and defaulting.
-import type { JsonObject, KubernetesObject } from '../../api/meta/object.ts';
-import { jsonEqual } from '../../api/meta/json-equal.ts';
-import { deepFreeze, nameOf } from '../../api/meta/object.ts';
-import { conflict, OBJECT_MODIFIED } from '../../api/meta/status-error.ts';
 import type { DeleteOptions, ObjectMeta } from '../../api/generated/types.ts';
+import { jsonEqual } from '../../api/meta/json-equal.ts';
+import {
+  deepFreeze,
+  nameOf,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../api/meta/object.ts';
+import { conflict, OBJECT_MODIFIED } from '../../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../api/resource-definition.ts';
 import type { Clock } from '../../base/clock.ts';
 import { formatTime } from '../../base/pure/time.ts';
-import type { Random } from '../../base/random.ts';
-import { nameSuffix } from '../../base/random.ts';
+import { nameSuffix, type Random } from '../../base/random.ts';
 
 /** Any stored object: metadata is certain, the rest is looked at as JSON. */
 export type FakeObject = KubernetesObject & { spec?: JsonObject; status?: JsonObject };

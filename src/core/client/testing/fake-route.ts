@@ -2,8 +2,7 @@
 import { matches, parseLabelSelector } from '../../api/meta/labels.ts';
 import { isJsonObject } from '../../api/meta/object.ts';
 import { badRequest, statusError } from '../../api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { resourcePath } from '../../api/resource-definition.ts';
+import { resourcePath, type ResourceDefinition } from '../../api/resource-definition.ts';
 import type { TransportRequest } from '../transport.ts';
 import type { FakeObject } from './fake-objects.ts';
 

@@ -2,12 +2,10 @@
 // Events are delivered synchronously with the write, unless paused.
 import type { JsonObject } from '../../api/meta/object.ts';
 import { statusError } from '../../api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../api/resource-definition.ts';
-import { groupVersion } from '../../api/resource-definition.ts';
+import { groupVersion, type ResourceDefinition } from '../../api/resource-definition.ts';
 import type { WatchEvent, WatchHandler, WatchStream } from '../transport.ts';
 import type { FakeObject } from './fake-objects.ts';
-import type { FakeRoute } from './fake-route.ts';
-import { selects } from './fake-route.ts';
+import { selects, type FakeRoute } from './fake-route.ts';
 
 interface Change {
   readonly resource: ResourceDefinition;

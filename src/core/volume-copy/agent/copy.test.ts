@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { seededRandom } from '../../base/random.ts';
 import { noGnuPrograms } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
+import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
+import { seededRandom } from '../../base/random.ts';
 import { BLOCK_BYTES } from './blocks.ts';
 import { encodeFrame, readFrames, type Message, type PassResult } from './frames.ts';
 import { runReceiver } from './receiver.ts';
 import { runSender } from './sender.ts';
 import { BATCH_FILES } from './volumes.ts';
-import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
 
 let from = '';
 let to = '';

@@ -1,5 +1,4 @@
 // The one pod through which backup, restore, move and storage class migration reach volumes.
-import { NEVER_READY_GATE } from '../../api/ordinal/restore-marks.ts';
 import { aggregateResources } from '../../api/core/pod/pod-resources.ts';
 import type {
   Container,
@@ -9,15 +8,21 @@ import type {
   PodTemplateSpec,
   SELinuxOptions,
 } from '../../api/generated/types.ts';
-import { helperResources, type NamespaceLimits } from './helper-resources.ts';
-import { seLinuxOptionsOf, type MemberBlueprint, type UserIds } from './member.ts';
-import { PLACED_AS_MEMBER_LABEL, placementOf, schedulingLabelsOf } from './placement.ts';
-import { termAgainstReplacementPod, type Placement } from './placement.ts';
 import {
   AZURE_IDENTITY_LABELS,
   NO_MESH_ANNOTATIONS,
   NO_MESH_LABELS,
 } from '../../api/ordinal/addon-marks.ts';
+import { NEVER_READY_GATE } from '../../api/ordinal/restore-marks.ts';
+import { helperResources, type NamespaceLimits } from './helper-resources.ts';
+import { seLinuxOptionsOf, type MemberBlueprint, type UserIds } from './member.ts';
+import {
+  PLACED_AS_MEMBER_LABEL,
+  placementOf,
+  schedulingLabelsOf,
+  termAgainstReplacementPod,
+  type Placement,
+} from './placement.ts';
 
 /** Has GNU tar, gzip, the core utilities and Node.js, for amd64 and arm64. */
 export const DEFAULT_HELPER_IMAGE = 'docker.io/library/node:22-bookworm-slim';

@@ -1,8 +1,13 @@
 // Chooses a helper pod's requests and limits so that they satisfy the LimitRanges and
 // ResourceQuotas of its namespace.
 import type { LimitRange, ResourceQuota, ResourceRequirements } from '../../api/generated/types.ts';
-import { formatQuantity, milliQuantity, parseQuantity } from '../../api/meta/quantity.ts';
-import { quantityToNumber, wholeQuantity } from '../../api/meta/quantity.ts';
+import {
+  formatQuantity,
+  milliQuantity,
+  parseQuantity,
+  quantityToNumber,
+  wholeQuantity,
+} from '../../api/meta/quantity.ts';
 
 export interface NamespaceLimits {
   readonly limitRanges: readonly LimitRange[];

@@ -1,8 +1,8 @@
 // The pod whose volumes a helper pod works on. It is usually a member of a set.
 import type { Container, Pod, PodTemplateSpec, SELinuxOptions } from '../../api/generated/types.ts';
 import type { AnySet } from '../../api/ordinal/any-set.ts';
-import { memberTemplate } from '../../api/ordinal/overrides.ts';
 import { podNameOf } from '../../api/ordinal/members.ts';
+import { memberTemplate } from '../../api/ordinal/overrides.ts';
 
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 export const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';

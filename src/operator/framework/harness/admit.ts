@@ -1,5 +1,6 @@
 // Admits a custom object without an API server. It applies the same decoding, defaults, schema and
 // rules, in the same order.
+import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { customResourcesOf } from '../../../core/api/apiextensions/custom-kind.ts';
 import { decodeCustom } from '../../../core/api/apiextensions/decode-custom.ts';
 import { definitionRules } from '../../../core/api/apiextensions/definition-rules.ts';
@@ -9,7 +10,6 @@ import { DEFAULT_VERSION } from '../../../core/api/emulated-version.ts';
 import type { StatusCause } from '../../../core/api/generated/types.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
-import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 
 const CONTEXT = {

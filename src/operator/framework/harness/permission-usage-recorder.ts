@@ -1,7 +1,7 @@
 // Records which permissions an operator has used, and which it was denied.
+import { parseRequestInfo, type RequestInfo } from '../../../cluster/apiserver/request-info.ts';
 import type { Right } from '../../../core/api/custom/rights.ts';
 import { isForbidden } from '../../../core/api/meta/status-error.ts';
-import { parseRequestInfo, type RequestInfo } from '../../../cluster/apiserver/request-info.ts';
 import type { Transport, TransportRequest } from '../../../core/client/transport.ts';
 
 export class PermissionUsageRecorder {

@@ -5,11 +5,13 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { silentLogger, type LogFields, type Logger } from '../../../core/base/logger.ts';
 import { stopAll } from '../../../core/base/runnable.ts';
-import type { Client } from '../../../core/client/client.ts';
-import { createHttpTransport } from '../../../core/client/connection/http-transport.ts';
-import type { HttpConnection } from '../../../core/client/connection/http-transport.ts';
-import { createClient } from '../../../core/client/create-client.ts';
 import { applyManifests } from '../../../core/client/apply-manifests.ts';
+import type { Client } from '../../../core/client/client.ts';
+import {
+  createHttpTransport,
+  type HttpConnection,
+} from '../../../core/client/connection/http-transport.ts';
+import { createClient } from '../../../core/client/create-client.ts';
 import { createOperator, type OperatorOptions } from '../create-operator.ts';
 import { definitionsOf, type OperatorDefinition } from '../define-operator.ts';
 import { rbacObjects } from '../operator-manifests.ts';

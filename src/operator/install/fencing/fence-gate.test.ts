@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { resolveSubPath } from '../../../cluster/node/volume/sub-path.ts';
+import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { FenceGate, podKiller } from './fence-gate.ts';
 
 let folder: string;

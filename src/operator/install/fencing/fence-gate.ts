@@ -3,8 +3,8 @@
 // file, so the kubelet refuses to start the containers.
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
 import { FENCE_GATE_SUBPATH } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
 
 /**

@@ -7,9 +7,9 @@ import { loggerAt } from '../../../core/base/console-logger.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom as random } from '../../../core/base/random.ts';
 import { aborted } from '../../../core/client/abort.ts';
-import { createClient } from '../../../core/client/create-client.ts';
 import { createHttpTransport } from '../../../core/client/connection/http-transport.ts';
 import { loadInClusterConfig } from '../../../core/client/connection/kubeconfig.ts';
+import { createClient } from '../../../core/client/create-client.ts';
 import { createLeaderElector } from '../../../core/client/leader-election.ts';
 import {
   FENCE_FOLDER,

@@ -5,8 +5,8 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
-import type { SetCaches, TrackedCache } from '../set-caches.ts';
 import { withoutDroppedOwners } from '../plan/acceptance/retained-claims.ts';
+import type { SetCaches, TrackedCache } from '../set-caches.ts';
 
 interface RetainContext {
   readonly client: Client;

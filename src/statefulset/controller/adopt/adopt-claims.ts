@@ -5,9 +5,11 @@ import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts
 import {
   controllerOf,
   controllerReference,
+  nameOf,
   namespacedName,
+  namespaceOf,
+  uidOf,
 } from '../../../core/api/meta/object.ts';
-import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
   isForbidden,

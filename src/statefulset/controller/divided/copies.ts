@@ -22,9 +22,9 @@ import { controllerRevisions, pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { stallOf } from '../plan/acceptance/stalled-set.ts';
 import { isClusterUnused, unfencedUnreachableClusters } from '../plan/divided/division.ts';
-import { strayPodsIn } from '../plan/divided/plan-members.ts';
-import { specOfCopies, updatedCopy } from '../plan/divided/outside-changes.ts';
 import { membersIn } from '../plan/divided/observation.ts';
+import { specOfCopies, updatedCopy } from '../plan/divided/outside-changes.ts';
+import { strayPodsIn } from '../plan/divided/plan-members.ts';
 import { withStatusOnly } from '../status/write-status.ts';
 import { storedSet, reportStatus, type DividedSync } from './multi-cluster-sync.ts';
 

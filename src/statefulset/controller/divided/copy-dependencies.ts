@@ -15,9 +15,9 @@ import { groupVersion } from '../../../core/api/resource-definition.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import { monotonicMs } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { specVersionOf } from '../plan/acceptance/stalled-set.ts';
 import { dependencyCopyToWrite, memberDependenciesOf } from '../plan/divided/needs.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
-import { specVersionOf } from '../plan/acceptance/stalled-set.ts';
 import type { DividedSync } from './multi-cluster-sync.ts';
 
 /**

@@ -10,8 +10,8 @@ import type { LinkedCluster, LinkedClusters } from '../../../core/client/linked-
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { hookFailure, type RunInPod } from '../../../core/workload/run-hook.ts';
 import { LeaderTracker } from '../leader/last-leaders.ts';
-import { TerminationTimes } from '../membership/termination-times.ts';
 import { HookRunner } from '../membership/hook-runner.ts';
+import { TerminationTimes } from '../membership/termination-times.ts';
 import { clusterByOrdinal } from '../plan/divided/division.ts';
 import { membersIn, type ClusterObservation } from '../plan/divided/observation.ts';
 import { clustersToFence } from '../plan/divided/role.ts';

@@ -13,15 +13,15 @@ import {
   type UnreachableCluster,
 } from '../plan/divided/observation.ts';
 import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
-import { readCluster, combinedVersionOf } from './read-cluster.ts';
-import { PeerConnections } from './peers.ts';
 import {
   type DividedContext,
   type LinkedClusterAccess,
   DividedSetState,
 } from './divided-set-state.ts';
-import { syncDivided } from './sync-divided.ts';
 import { reportStatus, type DividedSync } from './multi-cluster-sync.ts';
+import { PeerConnections } from './peers.ts';
+import { readCluster, combinedVersionOf } from './read-cluster.ts';
+import { syncDivided } from './sync-divided.ts';
 import type { DividedSets, SharedSyncContext } from './when-needed.ts';
 
 /** The polling interval after a change. It backs off while nothing changes. */

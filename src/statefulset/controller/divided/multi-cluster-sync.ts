@@ -9,8 +9,8 @@ import {
 } from '../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { MEMBER_NAMES_MISSING_CONDITION } from '../plan/divided/member-names.ts';
-import { CLUSTERS_READY, withClusterReports } from '../plan/divided/report.ts';
 import { reportOnAllBudgets, type ClusterObservation } from '../plan/divided/observation.ts';
+import { CLUSTERS_READY, withClusterReports } from '../plan/divided/report.ts';
 import { withReadiness } from '../plan/rollout/conditions.ts';
 import { newFailures } from '../plan/rollout/progress.ts';
 import { createSetEvents } from '../status/set-events.ts';

@@ -11,6 +11,7 @@ import {
   type ClusterAssignment,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
   ordinalsIn,
@@ -24,6 +25,7 @@ import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.
 import { isFenced, movedOrdinals, nextClusterAssignment } from '../plan/divided/division.ts';
 import { isMarkedFenced } from '../plan/divided/fence-marks.ts';
 import { MEMBER_NAMES_MISSING_CONDITION } from '../plan/divided/member-names.ts';
+import { isGated, membersIn } from '../plan/divided/observation.ts';
 import {
   CHANGED_OUTSIDE_HOME,
   demotedCopy,
@@ -37,13 +39,11 @@ import {
   readyMembers,
 } from '../plan/divided/report.ts';
 import { type DividedRole, roleOf } from '../plan/divided/role.ts';
-import { isGated, membersIn } from '../plan/divided/observation.ts';
-import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import { withStatusOnly } from '../status/write-status.ts';
 import { deleteCopies, syncSetCopies, deleteStrayPods, setFinalizer } from './copies.ts';
 import { syncMemberNames } from './keep-names.ts';
-import { reconcileMembers, withoutPlacementGate } from './run-members.ts';
 import { storedSet, reportStatus, type DividedSync } from './multi-cluster-sync.ts';
+import { reconcileMembers, withoutPlacementGate } from './run-members.ts';
 
 export async function syncDivided(sync: DividedSync): Promise<void> {
   const { observation, engine } = sync;

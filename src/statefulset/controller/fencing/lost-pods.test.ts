@@ -1,10 +1,10 @@
 // Proofs of when the pod of a lost node is removed.
 import { expect, it } from 'vitest';
 import { leases, pods } from '../../../core/api/resources.ts';
-import { useController, namespace } from '../testing/controller-test-kit.ts';
-import { LostPods } from './lost-pods.ts';
 import { isLeaseFreeFor } from '../plan/fencing/guard-container.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
+import { useController, namespace } from '../testing/controller-test-kit.ts';
+import { LostPods } from './lost-pods.ts';
 
 const kit = useController(DEFAULT_OPTIONS);
 

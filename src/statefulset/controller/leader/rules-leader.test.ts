@@ -11,10 +11,10 @@ import {
   pods,
 } from '../../../core/api/resources.ts';
 import type { HookOutcome } from '../../../core/workload/run-hook.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 let calls: { pod: string; end: (outcome: HookOutcome) => void }[] = [];

@@ -1,13 +1,13 @@
 // Hooks of OrdinalSets, with a pod that answers as the test says.
 import { expect, it } from 'vitest';
-import type { Client } from '../../../core/client/client.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
+import type { Client } from '../../../core/client/client.ts';
 import type { HookOutcome } from '../../../core/workload/run-hook.ts';
-import { HookRunner } from './hook-runner.ts';
 import { CANCEL_LEAVE } from '../plan/membership/hooks.ts';
-import { useController } from '../testing/controller-test-kit.ts';
 import { buildMember, buildSet, DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
+import { useController } from '../testing/controller-test-kit.ts';
+import { HookRunner } from './hook-runner.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 const calls: { pod: string | undefined; end: (outcome: HookOutcome) => void }[] = [];

@@ -1,6 +1,5 @@
 // Runs hooks in pods, outside the syncs, because a database can take hours to remove a member.
 // Their progress is recorded on the pod, so that another controller can resume (OS-307).
-import { hookFailure } from '../../../core/workload/run-hook.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -10,7 +9,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
-import type { RunInPod } from '../../../core/workload/run-hook.ts';
+import { hookFailure, type RunInPod } from '../../../core/workload/run-hook.ts';
 import {
   CANCEL_LEAVE,
   HOOK_DONE,

@@ -7,8 +7,8 @@ import { seededRandom } from '../../../core/base/random.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
 import { createClient } from '../../../core/client/create-client.ts';
 import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
-import { keepBudgets } from './keep-budget.ts';
 import { buildSet } from '../plan/testing/set-builder.ts';
+import { keepBudgets } from './keep-budget.ts';
 
 test('OS-311: a PDB write that fails with a conflict is retried without a warning', async () => {
   const api = createFakeApi({ clock: new ManualClock(), random: seededRandom(1) });

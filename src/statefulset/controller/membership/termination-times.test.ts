@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { TerminationTimes } from './termination-times.ts';
 import { buildMember, buildSet } from '../plan/testing/set-builder.ts';
+import { TerminationTimes } from './termination-times.ts';
 
 it("OS-322: a pod's terminating time counts from its first observation, and is forgotten with its set", () => {
   const ending = new TerminationTimes();

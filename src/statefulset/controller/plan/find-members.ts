@@ -1,6 +1,7 @@
 // Sorts the pods of a set into members and condemned pods, and finds the members without a pod.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
+import { desiredOrdinals, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { isAvailableSince } from '../../../core/workload/plan/pod-state.ts';
 import { idleMembers, type IdleMembers } from './cache/idle-members.ts';
 import { internedNameOf, type PodSummary } from './cache/pod-facts.ts';
@@ -8,7 +9,6 @@ import { podIndexOf, type PodIndex } from './cache/pod-index.ts';
 import type { Member } from './member.ts';
 import { leaderLast } from './membership/removal-order.ts';
 import { revisionForNewPod } from './new-pod.ts';
-import { desiredOrdinals, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { decideDownMembers, type DownMembers } from './rollout/down-members.ts';
 import type { Snapshot } from './snapshot.ts';
 

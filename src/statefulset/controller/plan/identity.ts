@@ -1,9 +1,9 @@
 // Names, ordinals and labels: what makes pod `web-2` the third member of `web` (section 1 of the
 // rules).
 import type { OwnerReference, Pod } from '../../../core/api/generated/types.ts';
+import { controllerReference, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { podNameOf } from '../../../core/api/ordinal/members.ts';
-import { controllerReference, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 
 /** SS-103: holds the name of the pod. */
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';

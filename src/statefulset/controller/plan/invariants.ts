@@ -2,15 +2,15 @@
 // and no part of that plan is carried out.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
 import { fencedSecondsOf } from './fencing/guard-container.ts';
-import { isToBeReplaced } from './volumes/replacement.ts';
 import { ordinalOf, revisionOf } from './identity.ts';
-import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
+import { retentionPolicy } from './retention.ts';
 import { historyOf, revisionNamed } from './rollout/history.ts';
 import { isBelowPartition } from './rollout/reach.ts';
-import { retentionPolicy } from './retention.ts';
 import type { Plan, Snapshot } from './snapshot.ts';
+import { isToBeReplaced } from './volumes/replacement.ts';
 
 export function assertKeepsData(snapshot: Snapshot, { stages }: Pick<Plan, 'stages'>): void {
   const actions = stages.flatMap(({ tasks }) => tasks.flatMap((task) => task.actions));

@@ -2,9 +2,9 @@
 // set is condemned.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import { matchesSpec, type PodSummary } from './cache/pod-facts.ts';
 import { needsMigration } from './claims.ts';
-import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import { matchesMemberSpec } from './new-pod.ts';
 import type { Action, Snapshot, Wait } from './snapshot.ts';
 import { awaitsRestart } from './volumes/held-growth.ts';

@@ -6,6 +6,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalStart, podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   legacyOverrideMark,
   memberTemplate,
@@ -26,7 +27,6 @@ import {
   REVISION_LABEL,
   ownerReferenceToSet,
 } from './identity.ts';
-import { ordinalStart, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { templateAtRevision } from './revisions.ts';
 import { firstOrdinalToUpdate } from './rollout/reach.ts';
 

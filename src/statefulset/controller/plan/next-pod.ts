@@ -6,8 +6,13 @@ import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { isStoppedOrStarting, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { findMembers } from './find-members.ts';
 import { revisionOf } from './identity.ts';
-import { memberPodsOf, plannedSet, snapshotRevisionsOf, withSetDefaults } from './observed-set.ts';
-import type { ObservedObjects } from './observed-set.ts';
+import {
+  memberPodsOf,
+  plannedSet,
+  snapshotRevisionsOf,
+  withSetDefaults,
+  type ObservedObjects,
+} from './observed-set.ts';
 import { newPodOf } from './ordinalset-members.ts';
 import type { Snapshot } from './snapshot.ts';
 

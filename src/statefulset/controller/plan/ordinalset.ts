@@ -2,6 +2,7 @@
 // steps, the quorum check and further steps after them, and records in the status. None of this
 // affects the plan of a StatefulSet.
 import type { AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { withOverduePodReleases } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
 import { planDrain } from './leader/drain.ts';
@@ -20,7 +21,7 @@ import { removalDueMs } from './membership/removal-order.ts';
 import { planRestartsToLeave } from './membership/restart-to-leave.ts';
 import { withStartedMembers } from './membership/started-members.ts';
 import { isOrdered, executionOrderOf } from './ordinals.ts';
-import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
+import { waitsOfKeptRevisions } from './rollout/down-members.ts';
 import { nextHoldEndMs } from './rollout/held-back.ts';
 import { nextPullDeadlineMs } from './rollout/pending-pods.ts';
 import { pendingWork } from './rollout/pending-work.ts';
@@ -28,7 +29,6 @@ import { nextHealthChangeMs } from './rollout/pod-health.ts';
 import { reportProgress, type ProgressInput, type UpdateProgress } from './rollout/progress.ts';
 import { rolloutRecord } from './rollout/record.ts';
 import { recreateProgress } from './rollout/recreate.ts';
-import { waitsOfKeptRevisions } from './rollout/down-members.ts';
 import { markSurgeMembers, withAddedOrdinals, withSurge } from './rollout/surge.ts';
 import { planVerify, verificationOf, withUnverifiedMembers } from './rollout/verify.ts';
 import type { Plan, Snapshot, PlanStage, PlanContribution } from './snapshot.ts';
@@ -36,8 +36,8 @@ import { planGrowth } from './volumes/growth.ts';
 import { planClaimDisowning } from './volumes/kept-claims.ts';
 import { nextMigrationPollMs, planOrphanedCopies } from './volumes/migration.ts';
 import { planClaimAnnotations } from './volumes/plan-claim-annotations.ts';
-import { nextStableMs } from './volumes/stable-members.ts';
 import { replacementDueMs } from './volumes/replacement.ts';
+import { nextStableMs } from './volumes/stable-members.ts';
 import { hookWaits } from './waits/waits.ts';
 
 /**

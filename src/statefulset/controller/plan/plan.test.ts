@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Pod, StatefulSet } from '../../../core/api/generated/types.ts';
 import { deepFreeze, nameOf } from '../../../core/api/meta/object.ts';
 import { plan } from './plan.ts';
+import type { Snapshot } from './snapshot.ts';
 import {
   DEFAULT_OPTIONS,
   actionTexts,
@@ -11,7 +12,6 @@ import {
   waitTexts,
   type PodCondition,
 } from './testing/set-builder.ts';
-import type { Snapshot } from './snapshot.ts';
 
 function decide(set: StatefulSet, pods: readonly Pod[], parts: Partial<Snapshot> = {}) {
   return plan(deepFreeze(buildSnapshot(set, pods, parts)));

@@ -13,9 +13,10 @@ import {
   removalOrder,
   removalWait,
 } from './membership/removal-order.ts';
-import { skipsLeave } from './membership/skip-leave.ts';
 import { keepsRevision } from './membership/restart-to-leave.ts';
+import { skipsLeave } from './membership/skip-leave.ts';
 import { isOrdered, executionOrderOf } from './ordinals.ts';
+import { failsToStart } from './rollout/failed-revision.ts';
 import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
 import {
@@ -27,7 +28,6 @@ import {
   waitTargetOf,
   type Blocker,
 } from './waits/waits.ts';
-import { failsToStart } from './rollout/failed-revision.ts';
 
 export interface ScaleDownStep extends PlanContribution {
   /** In an ordered set, what the update has to wait for. */

@@ -1,11 +1,11 @@
 // The claim retention policy: which owner references a claim must carry (section 3 of the rules).
 // It works through owner references and the garbage collector only; nothing here deletes a claim.
 import type { OwnerReference, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { deletedWith } from '../../../core/volume-guard/plan/reason.ts';
 import { ownerReferenceToSet } from './identity.ts';
-import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 
 /** The pod as an owner; a pod that is not created yet has the empty uid (SS-258). */
 export interface PodOwner {

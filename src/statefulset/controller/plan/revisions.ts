@@ -14,8 +14,8 @@ import {
 import { applyStrategicMerge } from '../../../core/api/meta/patch/strategic-merge.ts';
 import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { dataText, revisionHash, templateData } from '../../../core/workload/plan/revision-data.ts';
 import { memoizedPair } from '../../../core/base/pure/memoize.ts';
+import { dataText, revisionHash, templateData } from '../../../core/workload/plan/revision-data.ts';
 import { keepsControlledObjects, ownerReferenceToSet } from './identity.ts';
 
 /** SS-516: revisions are labelled with their hash. */

@@ -3,11 +3,11 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { ordinalSetStatusFields } from '../../../core/api/ordinal/ordinalset-fields.ts';
 import { availableInMs, isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { FoundMembers } from './find-members.ts';
 import { leaderlessTimeOf } from './leader/no-leader.ts';
-import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { withStoredMessage } from './rollout/awaited-pod.ts';
 import type { EngineOptions, Plan, Snapshot } from './snapshot.ts';
 

@@ -1,11 +1,11 @@
 // Turns the decision of step 3 (update-outdated.ts) into its tasks and waits.
 import { resolveIntOrPercent } from '../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { staleClaim } from './claim-changes.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member } from './member.ts';
 import { deletionOrHookAction } from './membership/hooks.ts';
-import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import { resizeMember } from './rollout/resize.ts';
 import type { Action, Snapshot, PlanContribution, MemberTask } from './snapshot.ts';
 import { planReservations } from './volumes/migration.ts';

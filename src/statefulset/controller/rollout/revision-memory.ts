@@ -1,8 +1,8 @@
 // Caches the comparison of a set's template with its revisions. Without the cache, every sync would
 // serialize the template, and sometimes merge and default it too (SS-522).
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { specVersionOf } from '../plan/acceptance/stalled-set.ts';
 import type { decideUpdateRevision } from '../plan/revisions.ts';
 

@@ -1,8 +1,8 @@
 // Proofs of the strategy Recreate (SS-495 … SS-500) with the controller: all go, then all come.
 import { describe, expect, it } from 'vitest';
 import { pods } from '../../../core/api/resources.ts';
-import { namespace, useController, type TestController } from '../testing/controller-test-kit.ts';
 import { OPTIONS_137, parallel } from '../plan/testing/rules-test-kit.ts';
+import { namespace, useController, type TestController } from '../testing/controller-test-kit.ts';
 
 const recreate = { updateStrategy: { type: 'Recreate' } };
 

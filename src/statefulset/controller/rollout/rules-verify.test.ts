@@ -4,11 +4,11 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
 import type { HookOutcome } from '../../../core/workload/run-hook.ts';
 import { recordedFailure } from '../plan/rollout/revision-failure.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 let calls: { pod: string; end: (outcome: HookOutcome) => void; fail: (error: Error) => void }[] =

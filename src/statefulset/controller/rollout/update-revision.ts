@@ -1,9 +1,9 @@
 // Makes sure that the update revision exists in the API (SS-517 … SS-526), and records a
 // failed rollout on it (OS-331).
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { nameOf, namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';

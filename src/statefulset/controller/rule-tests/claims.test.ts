@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { alreadyExists, statusError } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { claimTemplate, parallel } from '../plan/testing/rules-test-kit.ts';
 import { COUNTS_DELAY_MS } from '../set-triggers.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const kit = useController();
 const POD_NAME = 'statefulset.kubernetes.io/pod-name';

@@ -7,12 +7,12 @@ import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { legacyOverrideMark } from '../../../core/api/ordinal/overrides.ts';
 import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
-import { CLAIM_TEMPLATE_ANNOTATION, claimTemplateHash } from '../plan/volumes/claim-marks.ts';
 import { OVERRIDE_ANNOTATION } from '../plan/identity.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
+import { CLAIM_TEMPLATE_ANNOTATION, claimTemplateHash } from '../plan/volumes/claim-marks.ts';
 import { ordinalSetKind } from '../set-kind.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 const setting = (fields: Partial<AnySetSpec>) => (set: AnySet) =>

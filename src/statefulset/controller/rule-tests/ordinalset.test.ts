@@ -1,10 +1,10 @@
 // Proofs of what the controller does for OrdinalSets, on a fake API under simulated time.
 import { expect, it } from 'vitest';
 import { podDisruptionBudgets, statefulSets } from '../../../core/api/resources.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { buildSet, DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 const kit = useController(DEFAULT_OPTIONS, ordinalSetKind(gates));

@@ -4,9 +4,9 @@ import type { OwnerReference, StatefulSet } from '../../../core/api/generated/ty
 import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import { controllerRevisions, pods, statefulSets } from '../../../core/api/resources.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { parallel } from '../plan/testing/rules-test-kit.ts';
 import { buildSet } from '../plan/testing/set-builder.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const kit = useController();
 const POD_NAME = 'statefulset.kubernetes.io/pod-name';

@@ -8,10 +8,10 @@ import {
   pods,
   statefulSets,
 } from '../../../core/api/resources.ts';
-import { namespace, useController, type TestController } from '../testing/controller-test-kit.ts';
 import { REVISION_LABEL } from '../plan/identity.ts';
 import { buildSet, DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { CLAIM_WAKE_DELAY_MS } from '../set-triggers.ts';
+import { namespace, useController, type TestController } from '../testing/controller-test-kit.ts';
 
 const parallel = { podManagementPolicy: 'Parallel' };
 

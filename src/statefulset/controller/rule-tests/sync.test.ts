@@ -9,9 +9,9 @@ import {
   pods,
   statefulSets,
 } from '../../../core/api/resources.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
-import { claimTemplate, parallel } from '../plan/testing/rules-test-kit.ts';
 import { slowStart } from '../../../core/workload/slow-start.ts';
+import { claimTemplate, parallel } from '../plan/testing/rules-test-kit.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const kit = useController();
 const POD_NAME = 'statefulset.kubernetes.io/pod-name';

@@ -10,10 +10,10 @@ import {
   statefulSets,
 } from '../../../core/api/resources.ts';
 import { WriteLog } from '../../../core/workload/write-log.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { claimTemplate, parallel } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { COUNTS_DELAY_MS } from '../set-triggers.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const kit = useController();
 const POD_NAME = 'statefulset.kubernetes.io/pod-name';

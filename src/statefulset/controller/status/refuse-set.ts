@@ -10,8 +10,8 @@ import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import { SYNC_FAILED, withReadiness } from '../plan/rollout/conditions.ts';
 import { newFailures } from '../plan/rollout/progress.ts';
-import { createSetEvents } from './set-events.ts';
 import type { SetCaches } from '../set-caches.ts';
+import { createSetEvents } from './set-events.ts';
 import { writeStatus } from './write-status.ts';
 
 interface RefusalContext {

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { type TestController, useController } from '../testing/controller-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
+import { type TestController, useController } from '../testing/controller-test-kit.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 const newImage = ({ spec }: AnySet) =>

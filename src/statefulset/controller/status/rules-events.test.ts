@@ -9,8 +9,8 @@ import {
   pods,
   statefulSets,
 } from '../../../core/api/resources.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 
 const kit = useController();
 const boom = () => statusError('InternalError', 'boom');

@@ -1,8 +1,8 @@
 // The events of section 11 of the rules, in one place.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import type { AnySet, AnySetCondition } from '../../../core/api/ordinal/any-set.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists } from '../../../core/api/meta/status-error.ts';
+import type { AnySet, AnySetCondition } from '../../../core/api/ordinal/any-set.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import { CLAIM_EDIT_REFUSED } from '../plan/volumes/claim-writes.ts';

@@ -1,7 +1,8 @@
 // The controller's metrics: those of Kubernetes' own controller (SS-840), and for each OrdinalSet
 // what kube-state-metrics reports for a StatefulSet.
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
 import {
   persistentVolumeClaims,
   podDisruptionBudgets,
@@ -10,10 +11,9 @@ import {
 } from '../../../core/api/resources.ts';
 import type { Metric, MetricLabels, MetricSink } from '../../../core/base/metric-registry.ts';
 import type { Lister } from '../../../core/client/informer.ts';
-import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
+import type { Plan } from '../plan/snapshot.ts';
 import type { TrackedCache } from '../set-caches.ts';
 import type { SetKind } from '../set-kind.ts';
-import type { Plan } from '../plan/snapshot.ts';
 
 const MAX_UNAVAILABLE: Metric = {
   name: 'statefulset_controller_statefulset_max_unavailable',

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest';
 import type { StatefulSet } from '../../../core/api/generated/types.ts';
 import type { Json } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
+import { statefulSets as resource } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { createClient } from '../../../core/client/create-client.ts';
 import type { Transport } from '../../../core/client/transport.ts';
-import { statefulSets as resource } from '../../../core/api/resources.ts';
 import { buildSet } from '../plan/testing/set-builder.ts';
 import { writeStatus } from './write-status.ts';
 

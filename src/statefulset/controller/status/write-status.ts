@@ -1,7 +1,7 @@
 // Writes the status of a set, if it differs (SS-549, SS-551, SS-552).
-import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
+import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { sleep, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';

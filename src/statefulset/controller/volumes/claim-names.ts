@@ -1,7 +1,7 @@
 // Detects two sets that would use the same PVC names (OS-409).
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { keyOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { statefulSets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { Lister } from '../../../core/client/informer.ts';

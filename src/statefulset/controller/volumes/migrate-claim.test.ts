@@ -2,20 +2,20 @@
 // API, with volumes that remember what was written.
 import { describe, expect, it } from 'vitest';
 import { type KubernetesObject, nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { conflict, statusError } from '../../../core/api/meta/status-error.ts';
 import type { AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
-import { conflict, statusError } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../../core/api/resources.ts';
 import type { TransportRequest } from '../../../core/client/transport.ts';
 import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { OLD_VOLUME_ANNOTATION } from '../plan/claims.ts';
+import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
+import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ABANDONED_ANNOTATION } from '../plan/volumes/abandoned-migration.ts';
 import { COPIED_ANNOTATION, MIGRATION_SET_ANNOTATION } from '../plan/volumes/migration.ts';
-import { Cluster, OURS } from './migration-cluster.fixture.ts';
-import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
-import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { ordinalSetKind } from '../set-kind.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
+import { Cluster, OURS } from './migration-cluster.fixture.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
 const readContext = () =>

@@ -21,17 +21,12 @@ import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.t
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { quoted, quotedCommand } from '../../../core/base/pure/command.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { admitHelper, type HelperAdmissionRequest } from '../../../core/volume-copy/admission.ts';
 import { userOf } from '../../../core/volume-copy/plan/member.ts';
 import type { HelperProgress } from '../../../core/volume-copy/plan/pod-progress.ts';
 import { runningLevelOf } from '../../../core/volume-copy/selinux-level.ts';
-import type { RunInPod } from '../../../core/workload/run-hook.ts';
-import {
-  beginVolumeReturn,
-  unretainVolume,
-  retainUnexaminedVolume,
-} from '../../../core/volume-guard/return-volume.ts';
 import { deleteClaim, listVolumes } from '../../../core/volume-guard/guard.ts';
 import {
   judgeEmptiness,
@@ -45,8 +40,30 @@ import {
   isUnexamined,
   UNEXAMINED,
 } from '../../../core/volume-guard/plan/reason.ts';
+import {
+  beginVolumeReturn,
+  unretainVolume,
+  retainUnexaminedVolume,
+} from '../../../core/volume-guard/return-volume.ts';
+import type { RunInPod } from '../../../core/workload/run-hook.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
-import { quoted, quotedCommand } from '../../../core/base/pure/command.ts';
+import { OLD_VOLUME_ANNOTATION } from '../plan/claims.ts';
+import type { ClaimMigration } from '../plan/snapshot.ts';
+import { abandonedMark } from '../plan/volumes/abandoned-migration.ts';
+import { KEPT_METADATA, keptMetadataOf, metadataToKeep } from '../plan/volumes/kept-metadata.ts';
+import { isOverdue, withWaitBegun, withWaitEnded } from '../plan/volumes/migration-deadline.ts';
+import {
+  withoutUncheckedMark,
+  COPIED_ANNOTATION,
+  copiedVolumes,
+  isKeptAfterCancellation,
+  KEPT_ANNOTATION,
+  KEPT_CLAIM_TEXT,
+  migrationClaim,
+  migrationClaimName,
+} from '../plan/volumes/migration.ts';
+import type { TrackedCache } from '../set-caches.ts';
+import type { SetEvents } from '../status/set-events.ts';
 import {
   copyPodOf,
   removeHelper,
@@ -63,23 +80,6 @@ import {
   retainVolume,
   makeVolumeAvailable,
 } from './migration-volumes.ts';
-import { OLD_VOLUME_ANNOTATION } from '../plan/claims.ts';
-import {
-  withoutUncheckedMark,
-  COPIED_ANNOTATION,
-  copiedVolumes,
-  isKeptAfterCancellation,
-  KEPT_ANNOTATION,
-  KEPT_CLAIM_TEXT,
-  migrationClaim,
-  migrationClaimName,
-} from '../plan/volumes/migration.ts';
-import { abandonedMark } from '../plan/volumes/abandoned-migration.ts';
-import { KEPT_METADATA, keptMetadataOf, metadataToKeep } from '../plan/volumes/kept-metadata.ts';
-import { isOverdue, withWaitBegun, withWaitEnded } from '../plan/volumes/migration-deadline.ts';
-import type { ClaimMigration } from '../plan/snapshot.ts';
-import type { TrackedCache } from '../set-caches.ts';
-import type { SetEvents } from '../status/set-events.ts';
 
 export interface MigrationContext {
   readonly client: Client;

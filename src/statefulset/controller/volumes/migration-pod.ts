@@ -20,8 +20,8 @@ import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts
 import { progressOf, type HelperProgress } from '../../../core/volume-copy/plan/pod-progress.ts';
 import { emptinessScript } from '../../../core/volume-guard/plan/judge-emptiness.ts';
 import { writable, isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
-import { migrationClaimName } from '../plan/volumes/migration.ts';
 import type { ClaimMigration } from '../plan/snapshot.ts';
+import { migrationClaimName } from '../plan/volumes/migration.ts';
 
 /**
  * The annotation on the new PVC that holds the member's `uid:gid`, which can no longer be looked up

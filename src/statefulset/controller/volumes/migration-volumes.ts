@@ -8,9 +8,9 @@ import { persistentVolumes } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { poll } from '../../../core/client/poll.ts';
-import { continueVolumeReturn } from '../../../core/volume-guard/return-volume.ts';
 import { patchVolume, RETAIN } from '../../../core/volume-guard/guard.ts';
 import { reclaimedBy } from '../../../core/volume-guard/plan/reason.ts';
+import { continueVolumeReturn } from '../../../core/volume-guard/return-volume.ts';
 
 /**
  * The annotation on the old PersistentVolume with its reclaim policy from before the migration. It

@@ -2,13 +2,13 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
-import { namespace, useController } from '../testing/controller-test-kit.ts';
-import type { FillLevel } from '../plan/volumes/fill-level.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { claimTemplate, storedClaim } from '../plan/testing/rules-test-kit.ts';
 import { buildMember, buildSet, DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
+import type { FillLevel } from '../plan/volumes/fill-level.ts';
 import { ordinalSetKind } from '../set-kind.ts';
+import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { VolumeWatcher } from './volume-watcher.ts';
 
 const MINUTE_MS = 60_000;

@@ -9,13 +9,13 @@ import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
 import { type Clock, type Timer, sleep } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
+import { assert } from '../../../core/base/pure/assert.ts';
+import { DeadlineError, withinDeadline } from '../../../core/client/abort.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import type { Lister } from '../../../core/client/informer.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { RunInPod } from '../../../core/workload/run-hook.ts';
-import { assert } from '../../../core/base/pure/assert.ts';
-import { DeadlineError, withinDeadline } from '../../../core/client/abort.ts';
 import { mountedClaim } from '../plan/claims.ts';
 import { withRequestedSize, requestedSizeOf } from '../plan/volumes/claim-size.ts';
 import {

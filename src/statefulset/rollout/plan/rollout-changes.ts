@@ -2,8 +2,8 @@
 // them, and the dashboard shows them as kubectl commands.
 import { templateDefaults } from '../../../core/api/core/pod/pod-defaults.ts';
 import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/generated/types.ts';
-import { decodeObject } from '../../../core/api/meta/decode.ts';
 import { DecodeError } from '../../../core/api/meta/decode-context.ts';
+import { decodeObject } from '../../../core/api/meta/decode.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
   isControlledBy,
@@ -11,11 +11,11 @@ import {
   type Json,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { templateAtRevision } from '../../controller/plan/revisions.ts';
-import { dataText, sortRevisions } from '../../../core/workload/plan/revision-data.ts';
-import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import { applyJsonPatch } from '../../../core/api/meta/patch/json-patch.ts';
+import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { dataText, sortRevisions } from '../../../core/workload/plan/revision-data.ts';
+import { templateAtRevision } from '../../controller/plan/revisions.ts';
 
 export interface SetPatch {
   readonly type: 'merge' | 'json';

@@ -1,8 +1,8 @@
 // Tells the kinds of objects apart by what an apply has to check and to await.
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ORDINAL_GROUP } from '../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../core/api/ordinal/operator-names.ts';
-import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 
 export const isSet = ({ apiVersion, kind }: KubernetesObject) =>
   (kind === 'StatefulSet' && apiVersion === 'apps/v1') ||

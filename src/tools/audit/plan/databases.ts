@@ -7,7 +7,6 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
-import { applicationOf } from '../../lint/plan/application.ts';
 import {
   directoriesOffPvc,
   locateVolume,
@@ -18,8 +17,9 @@ import {
   serversIn,
   type DatabaseContainer,
 } from '../../catalog/plan/data/servers.ts';
-import { identityOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
 import type { Workload } from '../../catalog/plan/data/workload.ts';
+import { applicationOf } from '../../lint/plan/application.ts';
+import { identityOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
 import { listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { isActive, type Volume } from './volume.ts';
 

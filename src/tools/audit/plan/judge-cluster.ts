@@ -1,7 +1,7 @@
 // Applies all rules to what was read, and marks the findings that the user has accepted.
 import { keyOf } from '../../../core/api/meta/object.ts';
-import { acceptsFinding, type AcceptanceTarget } from '../../lint/plan/acceptance.ts';
 import { ACCEPT_ANNOTATION } from '../../catalog/plan/data/data-outside.ts';
+import { acceptsFinding, type AcceptanceTarget } from '../../lint/plan/acceptance.ts';
 import { deletionCausesOf } from '../../owners/plan/deleters.ts';
 import { dumpFinder } from './backups/cron-jobs.ts';
 import { backupFinder, searchedToolsOf } from './backups/find-backups.ts';

@@ -12,11 +12,6 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import type { Usage } from '../../../core/api/storage/volume-usage.ts';
-import { append } from '../../../core/base/pure/lists.ts';
-import { kindAndNameOf } from '../../lint/plan/object-names.ts';
-import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
-import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,
@@ -26,6 +21,11 @@ import {
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../core/api/ordinal/move-record.ts';
 import { ordinalsIn, parseOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import type { Usage } from '../../../core/api/storage/volume-usage.ts';
+import { append } from '../../../core/base/pure/lists.ts';
+import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
+import { kindAndNameOf } from '../../lint/plan/object-names.ts';
+import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { operatorFinder, type OperatorResource } from './operators.ts';
 
 export interface Volume {

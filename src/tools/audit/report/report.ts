@@ -1,10 +1,10 @@
 // The result of an audit, as people and programs get it.
 import type { DataCategory } from '../../catalog/plan/contents.ts';
-import type { UnreadResource } from '../plan/inventory.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
 import type { SearchedTools } from '../plan/backups/find-backups.ts';
 import { INLINE_STORAGE } from '../plan/databases.ts';
 import type { AuditRuleName } from '../plan/finding.ts';
+import type { UnreadResource } from '../plan/inventory.ts';
 
 /**
  * Whether `status` denotes an inline volume, which has no PVC. The capacity of such a volume is

@@ -6,13 +6,13 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import { isStoppedObject } from '../../../core/api/ordinal/stopped-objects.ts';
 import {
   bytesOf,
   capacityOf,
   percentagesOf,
   sharesFileSystem,
 } from '../../../core/api/storage/volume-usage.ts';
-import { isStoppedObject } from '../../../core/api/ordinal/stopped-objects.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, kindAndNameOf } from '../../lint/plan/object-names.ts';

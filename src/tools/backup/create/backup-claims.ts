@@ -16,22 +16,22 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
+import { byNamespace, claimUsers, podTemplateOf } from '../objects/claim-users.ts';
+import { excludedPaths } from '../objects/exclusions.ts';
+import { listPods } from '../objects/list-pods.ts';
+import { isClaim, isUnexpectedObjectError } from '../objects/stored-objects.ts';
+import { isExcluded } from '../plan/excluded-claims.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
+import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
+import { CannotRestart } from './ask-to-stop.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
 import { backUpWithoutSnapshots, REPAIR_MEMBER_ADVICE } from './backup-stopped.ts';
 import { copyWhileInUse } from './copy-directly.ts';
 import { claimsOfSameApplications } from './plan-copies.ts';
-import { discardVolumes } from './write-volumes.ts';
-import { isExcluded } from '../plan/excluded-claims.ts';
-import { excludedPaths } from '../objects/exclusions.ts';
-import { byNamespace, claimUsers, podTemplateOf } from '../objects/claim-users.ts';
-import { isClaim, isUnexpectedObjectError } from '../objects/stored-objects.ts';
-import { listPods } from '../objects/list-pods.ts';
-import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
 import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots.ts';
-import { CannotRestart } from './ask-to-stop.ts';
+import { discardVolumes } from './write-volumes.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
 const VOLUME_ERRORS = [

@@ -3,19 +3,19 @@ import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/typ
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { isTerminating, keyOf, namespaceOf, nameOf } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { systemRandom } from '../../../core/base/random.ts';
+import { StreamFailure } from '../../../core/client/exec-stream.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { OutageRetrier, ServerUnavailableError } from '../../../core/client/outage.ts';
 import { markedProgram, stopScript } from '../../../core/volume-copy/broken-script.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { hookFailure, runInPodViaApi } from '../../../core/workload/run-hook.ts';
 import { allOrFirstError } from '../all-or-first-error.ts';
 import { podsUsing } from '../objects/claim-users.ts';
-import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
+import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { hookOf, type BackupHooks, type PodHook, whySkipped } from './plan-hooks.ts';
-import { StreamFailure } from '../../../core/client/exec-stream.ts';
-import { OutageRetrier, ServerUnavailableError } from '../../../core/client/outage.ts';
-import { quotedCommand } from '../../../core/base/pure/command.ts';
 
 export interface ClaimsWithHooks {
   readonly claims: readonly PersistentVolumeClaim[];

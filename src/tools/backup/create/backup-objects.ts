@@ -1,20 +1,20 @@
 // Decides which objects go into a backup, and what it has to report about the others.
-import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { MEMBERS_MAX } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { DividedSet, LeftOutItem } from '../format/backup-format.ts';
 import { isClaimOfActiveMember, namedClaims, namedPodTemplatesOf } from '../objects/claim-users.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
-import {
-  groupKindOf,
-  isClaim,
-  isBackedUp,
-  isUserCreated,
-  isVolume,
-  titleOf,
-} from '../objects/stored-objects.ts';
+import { subjectObjects } from '../objects/named-objects.ts';
 import {
   readSetNeighbours,
   readEverything,
@@ -25,13 +25,18 @@ import {
 import { readRollouts } from '../objects/rollouts.ts';
 import { CLAIM_SUBJECT, isSetName, otherKindHint, type SetName } from '../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../objects/set-objects.ts';
-import { subjectObjects } from '../objects/named-objects.ts';
-import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
-import { MEMBERS_MAX } from '../../../core/api/ordinal/ordinal-ranges.ts';
-import { quotedCommand } from '../../../core/base/pure/command.ts';
-import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
+import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
+import {
+  groupKindOf,
+  isClaim,
+  isBackedUp,
+  isUserCreated,
+  isVolume,
+  titleOf,
+} from '../objects/stored-objects.ts';
 import { isRehearsalPolicy } from '../plan/isolation-policy.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
 const MOVE = 'ordinal.dev/move';

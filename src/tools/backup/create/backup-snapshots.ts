@@ -15,26 +15,29 @@ import {
 } from '../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
-import { withHooks } from './backup-hooks.ts';
-import { claimGroups } from './claim-groups.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
+import { withHooks } from './backup-hooks.ts';
+import { claimGroups } from './claim-groups.ts';
 import type { ExaminedDatabases } from './examine-databases.ts';
 import { checkExclusions } from './excluded-data.ts';
 import type { Outages } from './member-down.ts';
 import { omissionCutoff } from './omitted-files.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
-import { deleteRetainedCopies, stopRetainingVolumes } from './retained-copies.ts';
-import { volumeNamesOf, type TemporaryObjectNames } from './retained-copies.ts';
+import {
+  deleteRetainedCopies,
+  stopRetainingVolumes,
+  volumeNamesOf,
+  type TemporaryObjectNames,
+} from './retained-copies.ts';
 import { mountSnapshots, type SnapshotClaims } from './snapshot-claims.ts';
 import {
   snapshotClaimName,
   snapshotReaderRequest,
   SnapshotReaderPods,
 } from './snapshot-readers.ts';
-import { planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
-import type { OnFailure } from './snapshots.ts';
+import { planSnapshots, takeSnapshots, type ClaimSnapshot, type OnFailure } from './snapshots.ts';
 
 export interface NamespaceBackup {
   /** False for the backup of one set, which is of no use without the set's data. */

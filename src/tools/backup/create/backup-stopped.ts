@@ -9,6 +9,7 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
+import { obstacleToStop, CannotRestart, wouldLoseDatabase } from './ask-to-stop.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
 import {
   preCopyWhileRunning,
@@ -17,7 +18,6 @@ import {
   copyStopped,
   copyIfUnchanged,
 } from './copy-directly.ts';
-import { obstacleToStop, CannotRestart, wouldLoseDatabase } from './ask-to-stop.ts';
 import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
 import {
   groupByApplication,

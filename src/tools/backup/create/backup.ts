@@ -1,40 +1,40 @@
 // Backs up the objects of a set or a cluster, and the data of their PVCs, while everything runs.
+import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { withOutageRetries } from '../../../core/client/outage-retries.ts';
 import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
+import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { readMissingClaimWarnings } from '../../../core/workload/stopped-claims.ts';
-import { isClaimIncomplete } from '../format/left-out.ts';
-import { backUpClaims, type ClaimsBackup } from './backup-claims.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
+import type { EncryptionOptions } from '../format/encryption.ts';
+import { isClaimIncomplete } from '../format/left-out.ts';
+import { coveredScopes } from '../objects/named-objects.ts';
+import { readNamespaceFacts } from '../objects/namespace-facts.ts';
+import { restoreHookWarnings } from '../objects/restore-hooks.ts';
+import { withoutOutdatedMemberRevisions } from '../objects/rollouts.ts';
+import { isSetName, readBackupSubject, setKeyOf } from '../objects/set-name.ts';
+import { isClaim } from '../objects/stored-objects.ts';
+import { isPattern } from '../plan/namespace-patterns.ts';
+import type { RetentionPolicy } from '../retention/retention.ts';
+import { explainFullTarget } from '../storage/full-target.ts';
+import { openLocation } from '../storage/open-location.ts';
+import { backUpClaims, type ClaimsBackup } from './backup-claims.ts';
 import { backupObjects } from './backup-objects.ts';
 import { examineDatabases } from './examine-databases.ts';
 import { describeExclusions } from './excluded-data.ts';
 import type { Outages } from './member-down.ts';
-import type { EncryptionOptions } from '../format/encryption.ts';
-import { readNamespaceFacts } from '../objects/namespace-facts.ts';
 import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
-import { restoreHookWarnings } from '../objects/restore-hooks.ts';
-import { explainFullTarget } from '../storage/full-target.ts';
-import { openLocation } from '../storage/open-location.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
-import type { RetentionPolicy } from '../retention/retention.ts';
-import { isSetName, readBackupSubject, setKeyOf } from '../objects/set-name.ts';
-import { coveredScopes } from '../objects/named-objects.ts';
-import { writeBackup, type BackupContent } from './write-backup.ts';
-import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
-import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
-import { isClaim } from '../objects/stored-objects.ts';
-import { withoutCredentials } from './without-credentials.ts';
 import { withoutUnstorableNamespaces } from './unfit-namespaces.ts';
-import { isPattern } from '../plan/namespace-patterns.ts';
-import { withoutOutdatedMemberRevisions } from '../objects/rollouts.ts';
+import { withoutCredentials } from './without-credentials.ts';
+import { writeBackup, type BackupContent } from './write-backup.ts';
 
 export interface BackupOptions
   extends Partial<OperationContext>, EncryptionOptions, RetentionPolicy, BackupHooks {

@@ -5,16 +5,26 @@ import { STOPS_FOR_BACKUP } from '../../../core/api/ordinal/restore-blocker.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { mountAll, withHelper } from '../../../core/volume-copy/helper-job.ts';
-import type { HelperRequest, Shell } from '../../../core/volume-copy/helper-job.ts';
-import { trySecondMount } from '../../../core/volume-copy/second-mount.ts';
-import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
-import { HelperLost } from '../../../core/volume-copy/start-again.ts';
+import {
+  mountAll,
+  withHelper,
+  type HelperRequest,
+  type Shell,
+} from '../../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
+import { trySecondMount } from '../../../core/volume-copy/second-mount.ts';
+import { HelperLost } from '../../../core/volume-copy/start-again.ts';
 import { lookForAnyFile } from '../../stops/find-any-file.ts';
 import { mountRequestsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
+import {
+  CannotRestart,
+  obstacleToStop,
+  refuseLossOfData,
+  wouldLoseDatabase,
+} from './ask-to-stop.ts';
 import { withHooks } from './backup-hooks.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
 import { checkExclusions } from './excluded-data.ts';
@@ -22,12 +32,6 @@ import { awaitReturnOrReport, MemberDown } from './member-down.ts';
 import type { StoppableWorkload } from './stop-member.ts';
 import { watchFileChanges } from './watch-changes.ts';
 import { discardVolumes } from './write-volumes.ts';
-import {
-  CannotRestart,
-  obstacleToStop,
-  refuseLossOfData,
-  wouldLoseDatabase,
-} from './ask-to-stop.ts';
 
 export type DirectCopy = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks' | 'databases'>;
 

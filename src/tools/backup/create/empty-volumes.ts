@@ -1,7 +1,11 @@
 // What a backup does and says if the PVCs of a pod have no file. Pure.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import {
@@ -11,8 +15,11 @@ import {
 } from '../../catalog/plan/data/data-outside.ts';
 import { savesOnStop } from '../../catalog/plan/data/persistence.ts';
 import { serversIn } from '../../catalog/plan/data/servers.ts';
-import { mountedClaimsOf, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
-import type { KnownObjects } from '../../catalog/plan/data/workload.ts';
+import {
+  mountedClaimsOf,
+  podWorkloadOf,
+  type KnownObjects,
+} from '../../catalog/plan/data/workload.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import { namedPodTemplatesOf, type ClaimUser } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';

@@ -1,7 +1,6 @@
 // Finds the databases whose data a copy of their PVCs would lack, before and after that copy.
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { keyOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { keyOf, namespaceOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { HelperPodRequirements } from '../../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';

@@ -2,8 +2,13 @@
 // before and after a change of the leader belong to different histories: after a restore, the older
 // ones elect a leader of their own, and the database may not notice that the newer ones differ.
 import type { Pod, Service } from '../../../core/api/generated/types.ts';
-import { isControlledBy, isTerminating, nameOf } from '../../../core/api/meta/object.ts';
-import { namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import {
+  isControlledBy,
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { pods as podResource, services } from '../../../core/api/resources.ts';

@@ -1,15 +1,15 @@
 // Encodes the objects of a backup one by one, because together they may have hundreds of megabytes.
-import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { createReadStream } from 'node:fs';
+import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { bytesMaxOf, OBJECTS_FILE } from '../format/backup-format.ts';
 import { piecesOf, type FileContent } from '../format/content.ts';
 import type { Encryption } from '../format/encryption.ts';
+import { countCopiedText, textLengthOf } from '../objects/large-texts.ts';
 import { isClaim, withoutClusterFields } from '../objects/stored-objects.ts';
 import { withNamedVolume } from '../restore/plan/own-volume.ts';
-import { countCopiedText, textLengthOf } from '../objects/large-texts.ts';
 
 /** Objects with less text than this are encoded once and kept in memory, which is faster. */
 const SMALL_LENGTH_MAX = 8 * 2 ** 20;

@@ -3,8 +3,8 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isBlock, LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
-import { claimProvisionerOf } from './snapshot-classes.ts';
 import { hasSegments, type PreviousBackup } from '../format/volume-index.ts';
+import { claimProvisionerOf } from './snapshot-classes.ts';
 import { reliableCtimeBefore } from './volume-segments.ts';
 
 /** The backup has to read a file whose data may be missing from the snapshot. */

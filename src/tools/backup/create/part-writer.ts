@@ -7,12 +7,17 @@ import {
   sha256,
   type VolumeName,
 } from '../format/backup-format.ts';
-import type { BackupDraft, BackupFileReference } from '../storage/backup-location.ts';
 import type { Encryption } from '../format/encryption.ts';
 import { PartCutter } from '../format/part-cutter.ts';
-import type { PreviousBackup, EarlierSegment, Fingerprint } from '../format/volume-index.ts';
-import type { IndexedPart, IndexedSegment } from '../format/volume-index.ts';
 import type { WriteTotals, VolumeWriter } from '../format/volume-data.ts';
+import type {
+  EarlierSegment,
+  Fingerprint,
+  IndexedPart,
+  IndexedSegment,
+  PreviousBackup,
+} from '../format/volume-index.ts';
+import type { BackupDraft, BackupFileReference } from '../storage/backup-location.ts';
 import type { DeferredTasks } from './deferred-tasks.ts';
 
 /** Each part in flight is in memory, with at most 16 MiB. */

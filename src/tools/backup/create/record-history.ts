@@ -3,6 +3,7 @@ import { keyOf, namespaceOf, type KubernetesObject } from '../../../core/api/met
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { type BackupInfo, namespaceScope, timeOfName } from '../format/backup-format.ts';
+import { inOrderOfTime, overtakenBackup } from '../format/future-backups.ts';
 import { mayLackClaimData } from '../format/left-out.ts';
 import { byNamespace } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
@@ -15,10 +16,9 @@ import {
   SMALLER_HOLD_TEXT,
 } from '../retention/holds.ts';
 import { measureLegacyBackups } from '../retention/read-history.ts';
+import { isOnlySmaller } from '../retention/volume-loss.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
 import { volumeRecords, type ReadVolumes } from './volume-records.ts';
-import { inOrderOfTime, overtakenBackup } from '../format/future-backups.ts';
-import { isOnlySmaller } from '../retention/volume-loss.ts';
 
 interface NewDescription extends Omit<ReadVolumes, 'mayExist'> {
   readonly name: string;

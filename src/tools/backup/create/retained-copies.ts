@@ -21,17 +21,17 @@ import {
   persistentVolumes,
   storageClasses,
 } from '../../../core/api/resources.ts';
-import { volumeGroupSnapshotContents } from '../../../core/api/snapshot/group-snapshot-resources.ts';
-import { volumeGroupSnapshots } from '../../../core/api/snapshot/group-snapshot-resources.ts';
-import type { VolumeGroupSnapshot } from '../../../core/api/snapshot/group-snapshot-resources.ts';
-import type { VolumeGroupSnapshotContent } from '../../../core/api/snapshot/group-snapshot-resources.ts';
+import {
+  volumeGroupSnapshotContents,
+  volumeGroupSnapshots,
+  type VolumeGroupSnapshot,
+  type VolumeGroupSnapshotContent,
+} from '../../../core/api/snapshot/group-snapshot-resources.ts';
 import {
   volumeSnapshotContents,
   volumeSnapshots,
-} from '../../../core/api/snapshot/snapshot-resources.ts';
-import type {
-  VolumeSnapshot,
-  VolumeSnapshotContent,
+  type VolumeSnapshot,
+  type VolumeSnapshotContent,
 } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';

@@ -17,13 +17,13 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { Helper } from '../../../core/volume-copy/helper-job.ts';
 import { MANAGED_BY, BACKUP_MANAGER } from '../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { claimLeftBoundText } from '../../../core/volume-guard/return-volume.ts';
 import { keepVolume } from '../../../core/volume-guard/guard.ts';
 import {
   emptinessIfUnbound,
   isProvisioned,
   deletedWith,
 } from '../../../core/volume-guard/plan/reason.ts';
+import { claimLeftBoundText } from '../../../core/volume-guard/return-volume.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { type ClaimSnapshot, claimFromSnapshot } from './snapshots.ts';
 

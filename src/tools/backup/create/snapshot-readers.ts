@@ -1,15 +1,16 @@
 // The helper pods that mount the copies of snapshots. There is one at a time, for one member.
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { createHelper, mountAll } from '../../../core/volume-copy/helper-job.ts';
-import type {
-  Helper,
-  HelperPodRequirements,
-  HelperRequest,
+import {
+  createHelper,
+  mountAll,
+  type Helper,
+  type HelperPodRequirements,
+  type HelperRequest,
 } from '../../../core/volume-copy/helper-job.ts';
 import type { LeasedJob } from '../../../core/volume-copy/leased-job.ts';
-import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import { mountRequestsOf, type ClaimUser } from '../objects/claim-users.ts';
 
 /** The name of a PVC that the helper of this Job mounts. */

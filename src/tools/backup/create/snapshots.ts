@@ -4,8 +4,8 @@ import type {
   LabelSelector,
   ObjectMeta,
   OwnerReference,
+  PersistentVolumeClaim,
 } from '../../../core/api/generated/types.ts';
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import {

@@ -1,8 +1,13 @@
 // Stops the Deployments that write to a PVC, by evictions. The anti-affinity of a helper pod keeps
 // their new pods pending, so they return by themselves if the command is killed.
 import type { Deployment, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
-import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { podDisruptionBudgets } from '../../../core/api/resources.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -10,11 +15,11 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { pollUntilDefined, poll } from '../../../core/client/poll.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { selectsPod } from '../../stops/plan/other-members.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { groupKindOf, isTemporaryObject, titleOf } from '../objects/stored-objects.ts';
 import { forbidsStopping, writesTo } from './plan-stop.ts';
-import { selectsPod } from '../../stops/plan/other-members.ts';
 import {
   markOutgoing,
   EVICTION_RETRY_MS_MAX,

@@ -8,9 +8,10 @@ import {
   isNotFound,
   isNotFoundOrConflict,
   isTooManyRequests,
+  type StatusError,
 } from '../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../core/api/meta/status-error.ts';
 import { type AnySet, HANDED_OVER_ANNOTATION } from '../../../core/api/ordinal/any-set.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -18,16 +19,15 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { OUTAGE_MS_MAX } from '../../../core/client/outage.ts';
 import { pollUntilDefined, poll } from '../../../core/client/poll.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { POD_NAME_LABEL, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING_LABEL } from '../../../core/volume-copy/plan/placement.ts';
-import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
+import { othersOf, UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
+import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
 import { isRefusalFinal, unreadyObstacles, isReadyWithoutCrashLoop } from './plan-stop.ts';
-import { othersOf, UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
-import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 
 /**
  * How long a refused eviction is retried even if the refusal looks final, because an operator may

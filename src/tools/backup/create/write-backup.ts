@@ -18,42 +18,46 @@ import {
   type DescribedBackup,
 } from '../format/backup-description.ts';
 import {
+  backupScopeOf,
   bytesMaxOf,
-  ENCRYPTED_SUFFIX,
   ENCRYPTED_FORMAT,
+  ENCRYPTED_SUFFIX,
+  EXTENDED_FORMAT,
   FORMAT,
   formatSums,
-} from '../format/backup-format.ts';
-import {
+  ignoreDamaged,
   INFO_FILE,
+  isEncrypted,
   NAMESPACE_FILE,
   nextBackupName,
   OBJECTS_FILE,
   OWNERS_FILE,
+  RAW_FORMAT,
+  SUMS_FILE,
+  type BackupInfo,
+  type ClusterIdentity,
+  type LeftOutItem,
 } from '../format/backup-format.ts';
-import { RAW_FORMAT, backupScopeOf, SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
-import { EXTENDED_FORMAT, isEncrypted } from '../format/backup-format.ts';
-import type { BackupInfo, ClusterIdentity, LeftOutItem } from '../format/backup-format.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
 import { readClusterIdentity, legacyClusterIdOf, clusterOriginOf } from '../format/cluster-id.ts';
+import { digestsOf, type FileContent } from '../format/content.ts';
 import { openEncryption, type Encryption, type EncryptionOptions } from '../format/encryption.ts';
 import { fieldOwners } from '../format/field-owners.ts';
-import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
+import { futureWarnings } from '../format/future-backups.ts';
+import type { WriteTotals } from '../format/volume-data.ts';
+import type { PreviousBackup } from '../format/volume-index.ts';
+import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
-import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
-import { warnOfHistoryBreaks, withHistory } from './record-history.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
-import { isSet } from '../objects/set-objects.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import { DeferredTasks } from './deferred-tasks.ts';
-import type { PreviousBackup } from '../format/volume-index.ts';
-import type { VolumeMeasure } from '../format/volume-record.ts';
-import type { WriteTotals } from '../format/volume-data.ts';
-import { archiveWriter } from './write-volumes.ts';
-import { futureWarnings } from '../format/future-backups.ts';
-import { digestsOf, type FileContent } from '../format/content.ts';
 import { loadYamlWriter, objectsFile, withEncryptedContent } from './objects-file.ts';
+import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
+import { warnOfHistoryBreaks, withHistory } from './record-history.ts';
+import { archiveWriter } from './write-volumes.ts';
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];

@@ -1,18 +1,19 @@
 // Backs up the files of a volume, and transfers only the segments that have changed.
+import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import type { Shell } from '../../../core/volume-copy/helper-job.ts';
-import { listFiles, prepareSelection } from '../../../core/volume-copy/volume-archive.ts';
-import type {
-  MountedVolume,
-  PreparedSelection,
-  VolumeReadRequest,
-} from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import {
+  listFiles,
+  prepareSelection,
+  type MountedVolume,
+  type PreparedSelection,
+  type VolumeReadRequest,
+} from '../../../core/volume-copy/volume-archive.ts';
+import type { EarlierSegment, Fingerprint, IndexedSegment } from '../format/volume-index.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import type { PartWriter } from './part-writer.ts';
-import type { EarlierSegment, Fingerprint, IndexedSegment } from '../format/volume-index.ts';
 import type { VolumeContents } from './volume-contents.ts';
 import { SegmentPlanner, reliableCtimeBefore, type VolumeSegment } from './volume-segments.ts';
-import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
 /** The script of the next segment is started when this much of a segment is left to read. */
 const PREPARE_BYTES = 48 * 2 ** 20;

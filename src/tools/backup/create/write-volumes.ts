@@ -2,24 +2,24 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
+import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { mountPathOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
-import { checkTools, readArchive } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { checkTools, readArchive } from '../../../core/volume-copy/volume-archive.ts';
+import { indexFile, volumeFilesOf } from '../format/backup-format.ts';
+import type { MountedClaims, VolumeWriter } from '../format/volume-data.ts';
+import { fingerprinter, readIndex } from '../format/volume-index.ts';
 import { archiveFormatOf } from '../objects/claim-users.ts';
+import { excludedPaths } from '../objects/exclusions.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { PartWriter, type BackupOutput, type PartWriterOptions } from './part-writer.ts';
 import { claimProvisionerOf } from './snapshot-classes.ts';
-import { indexFile, volumeFilesOf } from '../format/backup-format.ts';
-import { fingerprinter, readIndex } from '../format/volume-index.ts';
 import {
   listVolume,
   writeSegments,
   type VolumeSource,
   type WrittenVolume,
 } from './write-segments.ts';
-import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
-import type { MountedClaims, VolumeWriter } from '../format/volume-data.ts';
-import { excludedPaths } from '../objects/exclusions.ts';
 
 export const archiveWriter = (output: PartWriterOptions): VolumeWriter => ({
   helper: {},

@@ -1,12 +1,22 @@
 // Creates the files of a backup in a folder. Others may have written the backup, so nothing is
 // overwritten, no link is followed, and nothing leads out of the folder.
-import { closeSync, ftruncateSync, futimesSync, linkSync, lstatSync, mkdirSync } from 'node:fs';
-import { openSync, rmSync, symlinkSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  ftruncateSync,
+  futimesSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  rmSync,
+  symlinkSync,
+  writeSync,
+} from 'node:fs';
 import { resolve } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import type { FileSink, BackupArchiveEntry } from './visit-archive.ts';
 import { staysInside, displayPath } from './file-paths.ts';
 import { sparseWriter } from './sparse-file.ts';
+import type { FileSink, BackupArchiveEntry } from './visit-archive.ts';
 
 /** Thrown when one entry cannot be created. The extraction continues with the other entries. */
 export class EntryRefusedError extends Error {}

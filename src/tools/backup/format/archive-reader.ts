@@ -1,15 +1,19 @@
 // Gets volumes out of a backup in the plain format. The archives pass through this machine.
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import type { Shell } from '../../../core/volume-copy/helper-job.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import {
   checkReplacement,
   replaceVolumeContents,
   stageArchive,
   removeStagedFiles,
 } from '../../../core/volume-copy/replace-volume.ts';
-import { checkTools, emptyVolume, writeArchive } from '../../../core/volume-copy/volume-archive.ts';
-import type { ImageTools } from '../../../core/volume-copy/volume-archive.ts';
-import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import {
+  checkTools,
+  emptyVolume,
+  writeArchive,
+  type ImageTools,
+} from '../../../core/volume-copy/volume-archive.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
 import { visitArchive } from '../files/visit-archive.ts';
 import { ownerOfArchive } from './archive-owner.ts';

@@ -1,23 +1,21 @@
 // Reads the files that describe a backup. They are never encrypted.
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import {
+  backupScopeOf,
   damagedBackupError,
-  INFO_FILE,
-  parseSums,
-  SUMS_FILE,
-  ignoreDamaged,
-  RELEASED_NAMESPACES_FILE,
-} from './backup-format.ts';
-import {
-  isArchived,
   HOLD_RELEASED_FILE,
+  ignoreDamaged,
+  INFO_FILE,
+  isArchived,
+  parseSums,
+  RELEASED_NAMESPACES_FILE,
   sha256,
+  SUMS_FILE,
   type BackupInfo,
   type FileChecksums,
 } from './backup-format.ts';
-import { backupScopeOf } from './backup-format.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
 import { readVerifications, type Verification } from './verifications.ts';
 import { hasValidHistory } from './volume-record.ts';
 

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { formatSums, sha256 } from './backup-format.ts';
 import { folderLocation } from '../storage/folder-location.ts';
+import { formatSums, sha256 } from './backup-format.ts';
 import { listBackups, readBackup } from './read-backup.ts';
 
 const NAME = '20261221T010000.000Z-shop.web';

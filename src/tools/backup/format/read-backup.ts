@@ -1,50 +1,55 @@
 // Finds a backup and reads it. Every file is checked against its digest.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { describeBackups, isReplacedDataOfCopy, readDescription } from './backup-description.ts';
-import type { DescribedBackup, BackupDescription } from './backup-description.ts';
+import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
+import { checkHistoryBreaks, historyBreakText, unresolvedBreaks } from '../retention/holds.ts';
 import {
+  failedVerificationText,
+  lastBackup,
+  type BackupChoiceOptions,
+} from '../retention/last-backup.ts';
+import { describeRelatedBackups } from '../retention/read-history.ts';
+import { refuseSeveralClusters } from '../retention/several-clusters.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
+import type { OpenedLocation } from '../storage/open-location.ts';
+import { archiveReader } from './archive-reader.ts';
+import {
+  describeBackups,
+  isReplacedDataOfCopy,
+  readDescription,
+  type BackupDescription,
+  type DescribedBackup,
+} from './backup-description.ts';
+import {
+  backupScopeOf,
   damagedBackupError,
   ENCRYPTED_SUFFIX,
   FORMATS,
   ignoreDamaged,
   isEncrypted,
   isInFuture,
+  NAMESPACE_FILE,
   namespaceIn,
   OBJECTS_FILE,
-} from './backup-format.ts';
-import {
-  NAMESPACE_FILE,
   OWNERS_FILE,
-  backupScopeOf,
+  RESTIC_FORMAT,
   sha256,
   storedVolumes,
-  RESTIC_FORMAT,
+  type BackupInfo,
+  type ClusterIdentity,
+  type StoredVolumeFiles,
 } from './backup-format.ts';
-import type { BackupInfo, ClusterIdentity, StoredVolumeFiles } from './backup-format.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
 import { readClusterIdentity, clusterOriginOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
-import { checkHistoryBreaks, historyBreakText, unresolvedBreaks } from '../retention/holds.ts';
-import { describeRelatedBackups } from '../retention/read-history.ts';
-import {
-  failedVerificationText,
-  lastBackup,
-  type BackupChoiceOptions,
-} from '../retention/last-backup.ts';
-import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
-import type { OpenedLocation } from '../storage/open-location.ts';
+import { futureWarnings, inOrderOfTime } from './future-backups.ts';
 import { scopeText, backupViewsWithScope, backupViewForScope } from './scope-view.ts';
 import { damagedVerificationsWarning, readVerifications } from './verifications.ts';
-import { archiveReader } from './archive-reader.ts';
 import type { VolumeReader } from './volume-data.ts';
-import { systemClock } from '../../../core/base/clock.ts';
-import { futureWarnings, inOrderOfTime } from './future-backups.ts';
-import { refuseSeveralClusters } from '../retention/several-clusters.ts';
 
 export interface ReadBackup {
   readonly name: string;

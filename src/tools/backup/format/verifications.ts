@@ -1,12 +1,12 @@
 // The results of `backup verify`, which are stored with the backup that they are about. An
 // inconclusive one is never stored: earlier releases take an entry without `failure` for a pass.
+import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { ignoreDamaged, isArchived, VERIFICATION_FILE } from './backup-format.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
 import { COMMAND_FAILED } from '../verify/plan/verdict.ts';
-import { isJsonObject } from '../../../core/api/meta/object.ts';
+import { ignoreDamaged, isArchived, VERIFICATION_FILE } from './backup-format.ts';
 
 export interface Verification {
   /** `shop.web`: the set that was started. A backup may contain several. */

@@ -4,9 +4,9 @@ import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { HelperPodRequirements, Shell } from '../../../core/volume-copy/helper-job.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
 import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
-import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../core/volume-guard/plan/reason.ts';
 import type { ArchiveVisitOptions } from '../files/visit-archive.ts';
 import type { BackupInfo, LeftOutItem, StoredVolumeFiles } from './backup-format.ts';

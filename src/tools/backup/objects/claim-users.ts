@@ -14,16 +14,16 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import {
   memberClaimParts,
   podNameOf,
   activeOrdinalsOf,
 } from '../../../core/api/ordinal/members.ts';
+import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { groupKindOf } from './stored-objects.ts';
 import { isSet } from './set-objects.ts';
+import { groupKindOf } from './stored-objects.ts';
 
 export interface ClaimUser {
   readonly member: MemberBlueprint;

@@ -8,7 +8,6 @@ import {
 import { scopeName } from '../format/backup-format.ts';
 import { namedPodTemplatesOf } from './claim-users.ts';
 import { isHelmRecordOf, isRenderedBy } from './helm-release.ts';
-import { groupKindOf, isClaim } from './stored-objects.ts';
 import {
   isDatabaseCustomResource,
   objectWithDependents,
@@ -16,6 +15,7 @@ import {
 } from './operated-objects.ts';
 import { CLAIM_SUBJECT, setKeyOf, type SetName } from './set-name.ts';
 import { isSet, setObjects, workloadObjects } from './set-objects.ts';
+import { groupKindOf, isClaim } from './stored-objects.ts';
 
 const isDeployment = (object: KubernetesObject) => groupKindOf(object) === 'apps/Deployment';
 

@@ -17,8 +17,10 @@ import {
   cronJobs,
   daemonSets,
   horizontalPodAutoscalers,
+  ingresses,
+  limitRanges,
+  resourceQuotas,
 } from '../../../core/api/other-resources.ts';
-import { ingresses, limitRanges, resourceQuotas } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { deployments, namespaces, statefulSets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import type { Service, StatefulSet } from '../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimGroups } from '../create/claim-groups.ts';
-import { isBackedUp, withoutClusterFields } from './stored-objects.ts';
-import { inNamespace, renameSet } from './renamed-objects.ts';
 import { restoreSteps } from '../restore/objects/restore-order.ts';
+import { inNamespace, renameSet } from './renamed-objects.ts';
 import { setObjects } from './set-objects.ts';
+import { isBackedUp, withoutClusterFields } from './stored-objects.ts';
 
 const namespace = 'shop';
 

@@ -9,8 +9,8 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 import { isCustom } from '../../catalog/plan/judge-recovery.ts';
-import { groupKindOf, isClaim } from './stored-objects.ts';
 import {
   withCopySelector,
   selectsPods,
@@ -19,7 +19,7 @@ import {
 } from './renamed-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, setObjects } from './set-objects.ts';
-import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
+import { groupKindOf, isClaim } from './stored-objects.ts';
 
 /**
  * Returns the named object and all objects that belong to it, or an empty list if it is missing. An

@@ -12,25 +12,30 @@ import { networkPolicies } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
   configMaps,
+  deployments,
   persistentVolumeClaims,
   podDisruptionBudgets,
   pods,
+  roleBindings,
+  roles,
+  secrets,
+  serviceAccounts,
+  services,
+  statefulSets,
 } from '../../../core/api/resources.ts';
-import { roleBindings, roles, secrets, serviceAccounts } from '../../../core/api/resources.ts';
-import { deployments, services, statefulSets } from '../../../core/api/resources.ts';
 import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client, ListSelection } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
-import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { discoverKinds } from '../../../core/client/served-kinds.ts';
+import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { kindsOfLatestRevision, renderedKinds } from './helm-release.ts';
-import { isBackedUp, isBackedUpKind, isTemporaryObject } from './stored-objects.ts';
+import { countCopiedText, textLengthOf } from './large-texts.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, overrideVariantsOf } from './set-objects.ts';
-import { countCopiedText, textLengthOf } from './large-texts.ts';
+import { isBackedUp, isBackedUpKind, isTemporaryObject } from './stored-objects.ts';
 
 /** Besides its PVCs, objects of these kinds may belong to a set. */
 const SET_KINDS = [

@@ -2,6 +2,7 @@
 // Pure.
 import type { RoleBinding, Service } from '../../../core/api/generated/types.ts';
 import { HELM_RELEASE_NAMESPACE } from '../../../core/api/meta/helm-release.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
   isJsonObject,
   nameOf,
@@ -10,13 +11,12 @@ import {
   type JsonObject,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 import { POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
 import { NAMED_VOLUME_ANNOTATION } from '../restore/plan/own-volume.ts';
-import { groupKindOf } from './stored-objects.ts';
 import { isSet, ordinalInName } from './set-objects.ts';
-import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
+import { groupKindOf } from './stored-objects.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const NAMESPACE_LABEL = 'kubernetes.io/metadata.name';

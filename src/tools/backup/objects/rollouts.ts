@@ -1,12 +1,15 @@
 // Rollouts in progress. A backup stores the ControllerRevision that a set is leaving, so that
 // members which have not been updated get their old template back with their old data.
 import type { ControllerRevision, Pod } from '../../../core/api/generated/types.ts';
+import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
   controllerOf,
   controllerReference,
   isControlledBy,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { type AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -16,10 +19,7 @@ import { revisionForNewPod } from '../../../statefulset/controller/plan/new-pod.
 import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
 import { isBelowPartition } from '../../../statefulset/controller/plan/rollout/reach.ts';
 import type { BackupInfo, LeftOutItem } from '../format/backup-format.ts';
-import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
 import { listPods } from './list-pods.ts';
-import type { ReadObjects } from './read-objects.ts';
-import { isRevision, ordinalInName, setWithRevisionTemplate, isSet } from './set-objects.ts';
 import {
   canKeepRevisions,
   memberRevisionsIn,
@@ -28,7 +28,9 @@ import {
   withMemberRevisions,
   type MemberRevisions,
 } from './member-revisions.ts';
-import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
+import type { ReadObjects } from './read-objects.ts';
+import { isRevision, ordinalInName, setWithRevisionTemplate, isSet } from './set-objects.ts';
+import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
 
 /** On the stored revision of a set whose update was undone: all members run this revision. */
 const UNDONE = 'ordinal.dev/update-undone';

@@ -1,16 +1,16 @@
 // The objects that a StatefulSet or an OrdinalSet needs to run elsewhere as it runs here. Pure.
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type {
+  ControllerRevision,
   LabelSelector,
   NetworkPolicy,
-  PodDisruptionBudget,
-} from '../../../core/api/generated/types.ts';
-import type { RoleBinding, Service, ServiceAccount } from '../../../core/api/generated/types.ts';
-import type {
-  ControllerRevision,
   PersistentVolumeClaim,
+  PodDisruptionBudget,
+  PodTemplateSpec,
+  RoleBinding,
+  Service,
+  ServiceAccount,
 } from '../../../core/api/generated/types.ts';
-import type { PodTemplateSpec } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import {
   isControlledBy,
@@ -22,8 +22,8 @@ import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts
 import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { mergeTemplate } from '../../../core/api/ordinal/overrides.ts';
 import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
-import { accountOfToken, groupKindOf } from './stored-objects.ts';
 import type { SetName } from './set-name.ts';
+import { accountOfToken, groupKindOf } from './stored-objects.ts';
 
 /** The set and the objects that belong to it; nothing if the set is not among `objects`. */
 export function setObjects(

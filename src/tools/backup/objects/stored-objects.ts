@@ -5,10 +5,11 @@ import type {
   Job,
   JobCondition,
   ObjectMeta,
+  PersistentVolume,
+  PersistentVolumeClaim,
   Pod,
   Secret,
 } from '../../../core/api/generated/types.ts';
-import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
   isTerminating,
@@ -26,12 +27,12 @@ import {
   RESTORING_ANNOTATION,
   KEPT_DATA_UID_ANNOTATION,
 } from '../../../core/api/ordinal/restore-marks.ts';
+import { RESTORED_REVISIONS } from '../../../core/api/ordinal/restored-revisions.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../../core/api/storage/lost-volume.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
 import { UNEXAMINED } from '../../../core/volume-guard/plan/reason.ts';
 import { statusToBackUp } from '../../catalog/plan/judge-recovery.ts';
 import { REPLACED_DATA } from '../plan/restore-record.ts';
-import { RESTORED_REVISIONS } from '../../../core/api/ordinal/restored-revisions.ts';
 
 /**
  * The kinds that are never backed up, as `group/Kind`. They hold the state of controllers, nodes

@@ -14,9 +14,10 @@ import {
   INCOMPLETE_RESTORE_ANNOTATION,
   RESTORING_ANNOTATION,
 } from '../../../core/api/ordinal/restore-marks.ts';
+import type { Command } from '../../../core/base/pure/command.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
-import type { Command } from '../../../core/base/pure/command.ts';
+import { type Owner, resumeArguments } from '../../owners/plan/suspension.ts';
 import {
   claimsOfBlocker,
   isBlockerNeeded,
@@ -33,7 +34,6 @@ import {
   UNPACKING_ANNOTATION,
   RESTORE_RECORD,
 } from './restore-record.ts';
-import { type Owner, resumeArguments } from '../../owners/plan/suspension.ts';
 
 export interface UnfinishedRestore {
   readonly namespace: string;

@@ -12,6 +12,7 @@ import {
   SUMS_FILE,
   ignoreDamaged,
 } from '../format/backup-format.ts';
+import { piecesOf, type FileContent } from '../format/content.ts';
 import { verifySnapshotReadable, DamageMarks } from './damage-marks.ts';
 import { backupOf, tagsOf } from './leftovers.ts';
 import {
@@ -22,7 +23,6 @@ import {
   type ListedResticSnapshot,
 } from './outcome.ts';
 import { isDamaged, type Repositories } from './repositories.ts';
-import { piecesOf, type FileContent } from '../format/content.ts';
 
 const ARCHIVE = 'backup.tar';
 /**

@@ -1,8 +1,9 @@
 // Runs restic in a helper pod. Credentials and arguments arrive on the standard input of a shell,
 // so they are in no object, no log and no file.
-import { shellQuote } from '../../../core/base/pure/shell-words.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { shellQuote } from '../../../core/base/pure/shell-words.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
+import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import {
   outputOf,
@@ -11,14 +12,21 @@ import {
 } from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { NAMESPACE_ACCESS_NAME, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
-import { scriptWaitingForFile } from './gate.ts';
 import { FILE_VARIABLES, type ResticVariables } from './file-variables.ts';
+import { scriptWaitingForFile } from './gate.ts';
 import { credentialsExpiryError, HelperKeys } from './helper-keys.ts';
 import { helperVariables, proxyVariables, type HelperAccessRequest } from './helper-variables.ts';
-import { checkVersion, lastErrorsOf, RESTIC_EXIT, lineReader, messageOf } from './outcome.ts';
-import { withLockRetries, stdoutOrThrow, untrustedAdviceOf } from './outcome.ts';
+import {
+  checkVersion,
+  lastErrorsOf,
+  lineReader,
+  messageOf,
+  RESTIC_EXIT,
+  stdoutOrThrow,
+  untrustedAdviceOf,
+  withLockRetries,
+} from './outcome.ts';
 import type { Repositories } from './repositories.ts';
-import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 
 /** The memory that restic needs grows with the number of files. */
 const MEMORY_LIMIT = '2Gi';

@@ -7,10 +7,10 @@ import type { Client } from '../../../core/client/client.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import { NAMESPACE_ACCESS_NAME, RESTIC } from '../plan/restic-names.ts';
 import { s3Settings, type S3AccessKeys } from '../storage/s3/s3-settings.ts';
+import { withInlinedFileContents, type ResticVariables } from './file-variables.ts';
 import { requestTemporaryKeys } from './limited-keys.ts';
 import { bucketOf, parseLocation, volumeRepository } from './location.ts';
 import type { Repositories } from './repositories.ts';
-import { withInlinedFileContents, type ResticVariables } from './file-variables.ts';
 
 const SETTINGS =
   /^(AWS_(DEFAULT_)?REGION|AZURE_(ACCOUNT_NAME|ENDPOINT_SUFFIX)|GOOGLE_PROJECT_ID|RESTIC_(CACERT|COMPRESSION|PACK_SIZE|READ_CONCURRENCY))$/;

@@ -1,11 +1,11 @@
 // Asks the security token service for temporary S3 keys that reach only one repository.
 import { rootCertificates } from 'node:tls';
 import { systemClock } from '../../../core/base/clock.ts';
-import { createS3Dispatcher, xmlValuesOf } from '../storage/s3/s3-client.ts';
-import { readStreamUpTo } from '../storage/bounded-read.ts';
-import { encodeS3, signS3, type S3Credentials } from '../storage/s3/s3-signature.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
+import { readStreamUpTo } from '../storage/bounded-read.ts';
+import { createS3Dispatcher, xmlValuesOf } from '../storage/s3/s3-client.ts';
 import type { S3AccessKeys } from '../storage/s3/s3-settings.ts';
+import { encodeS3, signS3, type S3Credentials } from '../storage/s3/s3-signature.ts';
 
 /** The lifetime of the keys, which is the longest that all supported services grant. */
 const VALID_SECONDS = 12 * 3600;

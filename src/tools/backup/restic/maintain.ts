@@ -2,11 +2,11 @@
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
+import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
 import type { MaintenanceResult } from '../format/volume-data.ts';
 import { volumeRepository } from './location.ts';
 import { withLockRetries, stdoutOrThrow, resticSummaryOf, listSnapshots } from './outcome.ts';
 import { forgetLeftovers, type ResticStore, storedSnapshots } from './restic-store.ts';
-import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
 
 /** Daily runs read all data in this many days. */
 const SHARES = 30;

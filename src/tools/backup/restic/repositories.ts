@@ -11,10 +11,10 @@ import {
   checkVersion,
   lastErrorsOf,
   RESTIC_EXIT,
-  stdoutOrThrow,
   resticSummaryOf,
+  stdoutOrThrow,
+  untrustedAdviceOf,
 } from './outcome.ts';
-import { untrustedAdviceOf } from './outcome.ts';
 
 export type LocalRestic = (
   words: readonly string[],

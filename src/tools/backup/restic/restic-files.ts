@@ -2,13 +2,13 @@
 import { posix } from 'node:path';
 import type { TarEntryType } from '../../../core/archive/tar-entry.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
+import { toByteString, isWithin } from '../files/file-paths.ts';
 import {
   archiveVisitor,
   rawEntry,
   type BackupArchiveEntry,
   type ArchiveVisitOptions,
 } from '../files/visit-archive.ts';
-import { toByteString, isWithin } from '../files/file-paths.ts';
 import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
 import { lineReader, messageOf, type ResticMessage } from './outcome.ts';
 import type { LocalRestic } from './repositories.ts';

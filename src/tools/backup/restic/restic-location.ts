@@ -4,6 +4,7 @@ import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { readDescription } from '../format/backup-description.ts';
 import { SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
+import type { FileContent } from '../format/content.ts';
 import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
 import type { BackupDraft, BackupLocation } from '../storage/backup-location.ts';
 import { DescriptionSnapshots } from './descriptions.ts';
@@ -12,7 +13,6 @@ import { Repositories } from './repositories.ts';
 import { resticReader } from './restic-reader.ts';
 import { forgetLeftovers, type ResticStore } from './restic-store.ts';
 import { ResticWriter } from './restic-writer.ts';
-import type { FileContent } from '../format/content.ts';
 
 /** Throws OrdinalError `ORD_RESTIC`. The repository is created with the first backup. */
 export async function resticLocation(

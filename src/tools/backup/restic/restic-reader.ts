@@ -1,14 +1,15 @@
 // Restores volumes with restic, which runs in the helper pod. Reading takes no lock, so neither a
 // stale one nor credentials that may only read can keep a restore from running.
 import { formatBytes } from '../../../core/api/meta/byte-size.ts';
+import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { emptyVolumeScript } from '../../../core/volume-copy/archive-scripts.ts';
 import { checkWritable, reportStorageEntries } from '../../../core/volume-copy/examine-volume.ts';
 import { outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { ownersWarning, abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
-import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
 import {
   damagedBackupError,
@@ -17,19 +18,18 @@ import {
 } from '../format/backup-format.ts';
 import { namespaceOfSnapshot, RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
 import type { RestoreDestination, VolumeReader, VolumeTarget } from '../format/volume-data.ts';
+import type { HelperKeys } from './helper-keys.ts';
 import {
   connectHelper,
   resticHelperRequirements,
   helperRestic,
   type HelperRestic,
 } from './helper-restic.ts';
-import type { HelperKeys } from './helper-keys.ts';
 import { listSnapshots, stdoutOrThrow } from './outcome.ts';
 import { isDamaged, dumpSnapshotArguments } from './repositories.ts';
 import { visitSnapshot } from './restic-files.ts';
 import type { ResticStore } from './restic-store.ts';
 import { restoreOutcomeOf, EXPECTED_ERRORS } from './restore-errors.ts';
-import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 
 /** Throws unless restic has succeeded: `ORD_BACKUP_DAMAGED` if the data is the cause. */
 type Judge = (outcome: ExecOutcome, volume: StoredVolumeFiles, what: string) => Promise<void>;

@@ -10,12 +10,22 @@ import {
   findPruneExpression,
   STAGING_DIRECTORY,
 } from '../../../core/volume-copy/archive-scripts.ts';
-import { mountPathOf, outputOf, outputOrThrow } from '../../../core/volume-copy/helper-job.ts';
-import type { HelperPodRequirements, Shell } from '../../../core/volume-copy/helper-job.ts';
+import {
+  mountPathOf,
+  outputOf,
+  outputOrThrow,
+  type HelperPodRequirements,
+  type Shell,
+} from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { RESTIC_FORMAT, sha256, namespaceIn } from '../format/backup-format.ts';
-import { isSnapshot, namespaceOfSnapshot, RAW_FILE } from '../format/restic-snapshot.ts';
-import type { ResticSnapshot, SecondsRange } from '../format/restic-snapshot.ts';
+import {
+  isSnapshot,
+  namespaceOfSnapshot,
+  RAW_FILE,
+  type ResticSnapshot,
+  type SecondsRange,
+} from '../format/restic-snapshot.ts';
 import type {
   MountedClaims,
   StoppableClaims,
@@ -26,24 +36,26 @@ import { archiveFormatOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 import { verifySnapshotReadable } from './damage-marks.ts';
 import { runWithDelayedRead } from './gate.ts';
+import type { HelperKeys } from './helper-keys.ts';
 import {
   connectHelper,
-  resticHelperRequirements,
   helperRestic,
+  resticHelperRequirements,
   runScriptInHelper,
+  type HelperCall,
+  type HelperRestic,
 } from './helper-restic.ts';
-import type { HelperCall, HelperRestic } from './helper-restic.ts';
-import type { HelperKeys } from './helper-keys.ts';
 import { rewrittenSnapshotHost, tagsOf } from './leftovers.ts';
 import { volumeRepository } from './location.ts';
 import {
   lastErrorsOf,
-  RESTIC_EXIT,
   listSnapshots,
+  RESTIC_EXIT,
+  resticSummaryOf,
+  stdoutOrThrow,
   withLockRetries,
   type ListedResticSnapshot,
 } from './outcome.ts';
-import { stdoutOrThrow, resticSummaryOf } from './outcome.ts';
 import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
 import { parseFileSurvey, fileSurveyScript, type FileSurvey } from './survey.ts';
 

@@ -9,13 +9,13 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { KindFinder } from '../../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isActive } from '../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { isLeaderPod } from '../create/plan-stop.ts';
-import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { awaitWorkingPods, type ExpectedPod } from './await-working.ts';

@@ -8,9 +8,9 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { poll } from '../../../core/client/poll.ts';
+import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { dataContainerOf } from '../../../core/volume-copy/plan/member.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { errorLineIn } from '../../../core/workload/plan/log-complaint.ts';
 import {
   isUp,

@@ -2,6 +2,7 @@
 import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
 import { LINK_SECRETS, readLink } from '../../../core/api/multicluster/link-secret.ts';
 import { secrets } from '../../../core/api/resources.ts';
+import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -25,10 +26,10 @@ import {
 } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
 import { leftOutFor } from '../format/left-out.ts';
+import { readBackup, type ReadBackup, type ReadBackupOptions } from '../format/read-backup.ts';
+import type { VolumeRecord } from '../format/volume-record.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
-import { openLocation, type OpenedLocation } from '../storage/open-location.ts';
-import { readBackup, type ReadBackup, type ReadBackupOptions } from '../format/read-backup.ts';
 import {
   CLAIM_SUBJECT,
   isSetName,
@@ -36,13 +37,12 @@ import {
   setKeyOf,
   type SetName,
 } from '../objects/set-name.ts';
-import type { VolumeRecord } from '../format/volume-record.ts';
-import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { titleOf } from '../objects/stored-objects.ts';
+import type { CommandForBackup } from '../retention/candidates.ts';
+import { openLocation, type OpenedLocation } from '../storage/open-location.ts';
+import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { storedSubject } from './in-place/in-place-plan.ts';
 import { openClusterBackups } from './open-cluster-backups.ts';
-import { systemClock } from '../../../core/base/clock.ts';
-import type { CommandForBackup } from '../retention/candidates.ts';
 import type { NamedTarget } from './plan/restore-request.ts';
 
 export interface OpenBackupOptions extends Partial<OperationContext>, DecryptionOptions {

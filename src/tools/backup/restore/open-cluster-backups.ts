@@ -13,11 +13,11 @@ import {
 } from '../format/read-backup.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 import { chooseForNamespaces } from '../retention/cluster-choice.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
-import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 interface ClusterSource extends ReadBackupOptions {
   readonly client: Client;

@@ -1,9 +1,9 @@
 // Tells the user who else manages the application that is about to be restored.
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import type { Client } from '../../../core/client/client.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { findOwners } from '../../owners/find-owners.ts';
 import { isSuspended } from '../../owners/plan/suspension.ts';
-import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import type { SetName } from '../objects/set-name.ts';

@@ -4,25 +4,25 @@ import { hasKeptData } from '../../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { type OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { isClaim } from '../objects/stored-objects.ts';
-import { missingFromNamespace } from '../objects/namespace-facts.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
-import { warnOfMissingRelease } from './objects/release-hint.ts';
-import { replaceData } from './in-place/replace-data.ts';
-import { missingMembers } from './in-place/restore-member.ts';
-import { restoreObjects } from './objects/restore-objects.ts';
-import { objectsToRestore } from './isolated/isolated-objects.ts';
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
-import { awaitOperators, readOperatorManagedObjects } from './operators/await-operators.ts';
-import { objectsToCreate, withIsolation } from './isolated/isolate-copy.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
+import { missingFromNamespace } from '../objects/namespace-facts.ts';
+import { isClaim } from '../objects/stored-objects.ts';
+import { markClaimsOfKilledRestore } from './claims/filled-claims.ts';
 import { refuseUnmountedClaims } from './claims/unmounted-claims.ts';
 import { withEarlierCopy } from './copies/earlier-copy.ts';
+import { replaceData } from './in-place/replace-data.ts';
+import { missingMembers } from './in-place/restore-member.ts';
+import { objectsToCreate, withIsolation } from './isolated/isolate-copy.ts';
+import { objectsToRestore } from './isolated/isolated-objects.ts';
+import { warnOfMissingRelease } from './objects/release-hint.ts';
+import { restoreObjects } from './objects/restore-objects.ts';
+import type { ObjectToRestore } from './objects/restore-selection.ts';
+import { awaitOperators, readOperatorManagedObjects } from './operators/await-operators.ts';
+import { withOriginals } from './plan/copy-record.ts';
 import { isForCopy, selectionOf, type RestoreDecision } from './plan/decide-restore.ts';
 import type { PreparedRestore } from './prepare-restore.ts';
 import type { UncheckedResult } from './restore-result.ts';
-import type { ObjectToRestore } from './objects/restore-selection.ts';
-import { withOriginals } from './plan/copy-record.ts';
-import { markClaimsOfKilledRestore } from './claims/filled-claims.ts';
 
 export async function restoreMissing(
   cluster: OpenCluster,

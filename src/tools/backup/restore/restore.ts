@@ -8,19 +8,19 @@ import {
 } from '../../../core/volume-copy/operation-context.ts';
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { assertClaimsStillExist } from './claims/claim-identity.ts';
+import { noteOriginOnVolumes } from './claims/volume-origin.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { restoreMember } from './in-place/restore-member.ts';
 import { setOfMember } from './in-place/set-of-member.ts';
 import { refuseInvalidOptions } from './invalid-options.ts';
-import { fitToTarget, openSource, type PreparedRestore } from './prepare-restore.ts';
 import { decideRestore } from './plan/decide-restore.ts';
 import { requestOf } from './plan/restore-request.ts';
 import { takePrecautions } from './precautions/take-precautions.ts';
+import { fitToTarget, openSource, type PreparedRestore } from './prepare-restore.ts';
+import { readFacts } from './read-facts.ts';
 import { restoreMissing } from './restore-missing.ts';
 import type { RestoreOptions } from './restore-options.ts';
 import type { RestoreResult, UncheckedResult } from './restore-result.ts';
-import { readFacts } from './read-facts.ts';
-import { noteOriginOnVolumes } from './claims/volume-origin.ts';
 
 /**
  * Restores all that it can. If anything is left, it reports each object to `warn` and throws

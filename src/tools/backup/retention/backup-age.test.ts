@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { staleBackups, unverifiedBackups } from './backup-age.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
+import { staleBackups, unverifiedBackups } from './backup-age.ts';
 
 const HOUR_MS = 3600 * 1000;
 const info = { format: 1, created: '', ordinal: '' };

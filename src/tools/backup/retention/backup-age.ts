@@ -8,10 +8,10 @@ import {
   namespacesIn,
   backupViewForScope,
 } from '../format/scope-view.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 import { historyBreakText, unresolvedBreaks } from './holds.ts';
 import { isSmaller } from './volume-loss.ts';
-import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 export interface AgeLimit {
   readonly nowMs: number;

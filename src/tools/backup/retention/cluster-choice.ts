@@ -10,10 +10,10 @@ import {
 } from '../format/backup-format.ts';
 import { clusterOriginOf, recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewsWithScope, namespacesIn } from '../format/scope-view.ts';
-import { checkHistoryBreaks, historyBreakText, restoreAdvice, unresolvedBreaks } from './holds.ts';
-import { lastBackup, type BackupChoiceOptions } from './last-backup.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 import { restoreCommandFor } from './candidates.ts';
+import { checkHistoryBreaks, historyBreakText, restoreAdvice, unresolvedBreaks } from './holds.ts';
+import { lastBackup, type BackupChoiceOptions } from './last-backup.ts';
 
 export interface ClusterChoice {
   /** For each namespace that does not come from the newest backup: an older one, or the refusal. */

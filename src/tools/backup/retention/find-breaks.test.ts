@@ -1,9 +1,9 @@
 // Histories of a set's volumes: which backups are held, and whether a restore asks.
 import { beforeEach, describe, expect, it } from 'vitest';
-import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.ts';
-import { RESTORED_FROM, RESTORED_UID } from '../../../core/api/ordinal/restore-marks.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.ts';
+import { RESTORED_FROM, RESTORED_UID } from '../../../core/api/ordinal/restore-marks.ts';
 import { volumeRecords } from '../create/volume-records.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { type BackupInfo } from '../format/backup-format.ts';

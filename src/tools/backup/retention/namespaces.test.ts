@@ -3,9 +3,6 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type BackupInfo, nextBackupName } from '../format/backup-format.ts';
 import { leftOutFor } from '../format/left-out.ts';
-import { unverifiedBackups } from './backup-age.ts';
-import { type RetentionPolicy } from './retention.ts';
-import { selectBackupsToList } from './select-listed.ts';
 import {
   DAY_MS,
   DEFAULT_POLICY,
@@ -14,6 +11,9 @@ import {
   STATES,
   type State,
 } from '../testing/nightly-location.ts';
+import { unverifiedBackups } from './backup-age.ts';
+import { type RetentionPolicy } from './retention.ts';
+import { selectBackupsToList } from './select-listed.ts';
 
 const story = fc
   .array(fc.tuple(fc.constantFrom(...STATES), fc.constantFrom(1, 1, 2, 9, 35)), {

@@ -17,18 +17,18 @@ import {
   type BackupInfo,
 } from '../format/backup-format.ts';
 import { clusterOriginOf } from '../format/cluster-id.ts';
+import { inOrderOfTime } from '../format/future-backups.ts';
 import { scopesIn, namespacesIn, scopeText, backupViewForScope } from '../format/scope-view.ts';
+import type { HistoryBreak } from '../format/volume-record.ts';
 import { volumeLossText, releaseCommand, heldBackups, SMALLER_HOLD_TEXT } from './holds.ts';
+import { manyHoldsWarnings } from './many-holds.ts';
 import {
   expiredReplacedData,
   lastBackupsWithData,
   expiredBackups,
   type RetentionPolicy,
 } from './retention.ts';
-import { inOrderOfTime } from '../format/future-backups.ts';
-import { manyHoldsWarnings } from './many-holds.ts';
 import { isOnlySmaller } from './volume-loss.ts';
-import type { HistoryBreak } from '../format/volume-record.ts';
 
 export interface RetentionInput {
   /**

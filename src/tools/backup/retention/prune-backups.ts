@@ -1,10 +1,12 @@
 // Applies a retention policy to a location, for each application and cluster separately.
+import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { describeBackups, isCutShort, isUsableBackup } from '../format/backup-description.ts';
 import { type BackupInfo, isInFuture, backupScopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
+import { futureWarnings } from '../format/future-backups.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
 import { parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
 import type { OpenedLocation } from '../storage/open-location.ts';
@@ -12,8 +14,6 @@ import { isOfSameSeries } from './plan-removal.ts';
 import { isIntact, removeExpiredBackups } from './remove-old.ts';
 import { type RetentionPolicy, hasRules } from './retention.ts';
 import { scopeFilter } from './scope-filter.ts';
-import { systemClock } from '../../../core/base/clock.ts';
-import { futureWarnings } from '../format/future-backups.ts';
 
 export interface PruneBackupsOptions extends RetentionPolicy {
   /** The location as the user has named it. */

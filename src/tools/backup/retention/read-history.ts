@@ -1,6 +1,9 @@
 // Reads what the earlier backups in a location say about the volumes of a new one.
-import { describeBackups, readDescription } from '../format/backup-description.ts';
-import type { DescribedBackup } from '../format/backup-description.ts';
+import {
+  describeBackups,
+  readDescription,
+  type DescribedBackup,
+} from '../format/backup-description.ts';
 import { backupScopeOf, ignoreDamaged, volumeFilesOf } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';

@@ -1,21 +1,21 @@
 // `backup release`: lets retention delete the last backup before a break.
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { describeBackups, type DescribedBackup } from '../format/backup-description.ts';
 import {
   HOLD_RELEASED_FILE,
   backupScopeOf,
   RELEASED_NAMESPACES_FILE,
   namespaceIn,
 } from '../format/backup-format.ts';
+import { inOrderOfTime } from '../format/future-backups.ts';
+import { isPattern } from '../plan/namespace-patterns.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 import type { OpenedLocation } from '../storage/open-location.ts';
 import { heldBackups } from './holds.ts';
-import { describeRelatedBackups } from './read-history.ts';
-import { describeBackups, type DescribedBackup } from '../format/backup-description.ts';
-import { inOrderOfTime } from '../format/future-backups.ts';
 import { planHoldRelease } from './many-holds.ts';
-import { isPattern } from '../plan/namespace-patterns.ts';
-import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
+import { describeRelatedBackups } from './read-history.ts';
 
 const SEE_HOLDS = '`ordinal backup list SOURCE` shows which backups are held';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { staleBackups } from './backup-age.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import type { BackupInfo } from '../format/backup-format.ts';
+import { staleBackups } from './backup-age.ts';
 import {
   expiredBackups,
   expiredDataOfCopy,

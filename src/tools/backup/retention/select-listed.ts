@@ -8,16 +8,16 @@ import {
   namespaceIn,
   type ClusterIdentity,
 } from '../format/backup-format.ts';
+import { clusterOriginOf } from '../format/cluster-id.ts';
 import {
   scopesIn,
   namespacesIn,
   backupViewsWithScope,
   backupViewForScope,
 } from '../format/scope-view.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 import { clusterScopes } from './backup-age.ts';
 import { scopeFilter } from './scope-filter.ts';
-import { clusterOriginOf } from '../format/cluster-id.ts';
-import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 interface Question {
   readonly set?: string | undefined;

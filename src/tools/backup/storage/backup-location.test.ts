@@ -14,11 +14,6 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { BackupLocation } from './backup-location.ts';
-import { fileLocation } from './file-location.ts';
-import { folderLocation } from './folder-location.ts';
-import { s3Client } from './s3/s3-client.ts';
-import { s3Location } from './s3/s3-location.ts';
 import {
   DATA,
   FIRST_BACKUP,
@@ -28,6 +23,11 @@ import {
   writeTestBackup,
 } from '../testing/location-conformance.ts';
 import { startS3Server, type S3Server } from '../testing/s3-server.ts';
+import type { BackupLocation } from './backup-location.ts';
+import { fileLocation } from './file-location.ts';
+import { folderLocation } from './folder-location.ts';
+import { s3Client } from './s3/s3-client.ts';
+import { s3Location } from './s3/s3-location.ts';
 import { s3Settings, type S3Settings } from './s3/s3-settings.ts';
 
 const DAY_MS = 24 * 3600 * 1000;

@@ -1,8 +1,8 @@
 // The interface between backups and the location that stores them: a folder, a file, a bucket or
 // a restic repository.
 import { sha256, ignoreDamaged } from '../format/backup-format.ts';
-import type { ExternalVolumeStore } from '../format/volume-data.ts';
 import type { FileContent } from '../format/content.ts';
+import type { ExternalVolumeStore } from '../format/volume-data.ts';
 
 export interface BackupLocation {
   /** The names of the finished backups, the oldest first. */

@@ -1,24 +1,24 @@
 // A backup in one file: a tar archive of its folder. It can be unpacked into a folder of backups.
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar-encode.ts';
 import { BLOCK_BYTES, type TarEntry } from '../../../core/archive/tar-entry.ts';
 import { TarReader } from '../../../core/archive/tar-reader.ts';
+import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import {
+  AMENDED_FILES,
   bytesMaxOf,
+  fileTooLargeError,
   INFO_FILE,
   isBackupName,
   SUMS_FILE,
-  fileTooLargeError,
 } from '../format/backup-format.ts';
-import { AMENDED_FILES } from '../format/backup-format.ts';
+import { piecesOf, type FileContent } from '../format/content.ts';
 import { readIntact, type BackupLocation } from './backup-location.ts';
-import { readFileOf, removeLeftDrafts, replaceFileDurably, syncFolder } from './folder-location.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeOnExit } from './cleanup/unfinished-files.ts';
-import { piecesOf, type FileContent } from '../format/content.ts';
+import { readFileOf, removeLeftDrafts, replaceFileDurably, syncFolder } from './folder-location.ts';
 
 interface Part {
   readonly position: number;

@@ -5,13 +5,16 @@ import { dirname, join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import {
+  backupScopeOf,
   bytesMaxOf,
   damagedBackupError,
-  isBackupName,
-  SUMS_FILE,
   fileTooLargeError,
+  isBackupName,
+  parseSums,
+  SUMS_FILE,
+  type FileChecksums,
 } from '../format/backup-format.ts';
-import { parseSums, backupScopeOf, type FileChecksums } from '../format/backup-format.ts';
+import { piecesOf, type FileContent } from '../format/content.ts';
 import {
   readIntact,
   type BackupDraft,
@@ -21,14 +24,15 @@ import {
 import { openRegularFile, readRange } from './bounded-read.ts';
 import {
   CHECKS_FILE,
+  fileStampOf,
   formatChecks,
-  stampsMatch,
   parseChecks,
   partChecker,
+  stampsMatch,
+  withCurrentStamps,
+  type PartCheck,
 } from './checked-parts.ts';
-import { withCurrentStamps, fileStampOf, type PartCheck } from './checked-parts.ts';
 import { removeOnExit } from './cleanup/unfinished-files.ts';
-import { piecesOf, type FileContent } from '../format/content.ts';
 
 /**
  * Matches a backup that is being written or removed: `.NAME.part` for a folder, or

@@ -5,16 +5,16 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OutageOptions } from '../../../core/client/outage.ts';
-import { isBackupName } from '../format/backup-format.ts';
-import type { BackupLocation } from './backup-location.ts';
-import { folderLocation } from './folder-location.ts';
-import { fileLocationWithHolds } from './held-files.ts';
 import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
+import { isBackupName } from '../format/backup-format.ts';
 import { isRestic } from '../plan/restic-names.ts';
 import { parseLocation } from '../restic/location.ts';
+import type { BackupLocation } from './backup-location.ts';
+import { folderLocation } from './folder-location.ts';
+import { fileLocationWithHolds } from './held-files.ts';
 
 const nowMs = () => systemClock.now();
 

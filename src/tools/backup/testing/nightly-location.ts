@@ -2,17 +2,17 @@
 import { withHistory } from '../create/record-history.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { nextBackupName, namespaceScope } from '../format/backup-format.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
+import { inOrderOfTime } from '../format/future-backups.ts';
+import type { VolumeMeasure } from '../format/volume-record.ts';
 import { staleBackups } from '../retention/backup-age.ts';
 import { chooseForNamespaces } from '../retention/cluster-choice.ts';
 import { heldBackups } from '../retention/holds.ts';
+import { lastBackup } from '../retention/last-backup.ts';
+import { planHoldRelease } from '../retention/many-holds.ts';
 import { planRemoval } from '../retention/plan-removal.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { selectForAgeCheck, type selectBackupsToList } from '../retention/select-listed.ts';
-import { inOrderOfTime } from '../format/future-backups.ts';
-import { lastBackup } from '../retention/last-backup.ts';
-import type { VolumeMeasure } from '../format/volume-record.ts';
-import { planHoldRelease } from '../retention/many-holds.ts';
+import type { BackupLocation } from '../storage/backup-location.ts';
 
 export const DAY_MS = 86_400_000;
 export const here = { system: 'cluster' };

@@ -19,8 +19,8 @@ import {
   mountPathOf,
 } from '../../../core/volume-copy/helper-job.ts';
 import { createLeasedJob, newJobName } from '../../../core/volume-copy/leased-job.ts';
-import { unstageScript } from '../../../core/volume-copy/replace-scripts.ts';
 import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
+import { unstageScript } from '../../../core/volume-copy/replace-scripts.ts';
 import { resumeOwners } from '../../owners/suspend-owners.ts';
 import {
   claimUsers,

@@ -1,8 +1,13 @@
 // Waits for the copy, runs the user's command in it, and gathers what the verdict needs.
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type { ConfigMap, Pod, Service } from '../../../core/api/generated/types.ts';
-import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { events, services } from '../../../core/api/resources.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
@@ -12,17 +17,17 @@ import { execInPod, type ExecCommand } from '../../../core/client/exec.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
 import { listPods } from '../objects/list-pods.ts';
+import { hasRecordedRevision } from '../objects/member-revisions.ts';
+import { notesOtherRevisions } from '../objects/rollouts.ts';
 import type { SetName } from '../objects/set-name.ts';
+import { titleOf } from '../objects/stored-objects.ts';
 import { awaitWorkloads, belongsTo } from '../restore/await-members.ts';
+import { liveSet } from '../restore/in-place/restored-members.ts';
 import { containerWithData } from './plan/server-crash.ts';
 import type { MemberResult, Observation } from './plan/verdict.ts';
 import type { VerificationScope } from './verification-scope.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
-import { titleOf } from '../objects/stored-objects.ts';
-import { notesOtherRevisions } from '../objects/rollouts.ts';
-import { hasRecordedRevision } from '../objects/member-revisions.ts';
-import { liveSet } from '../restore/in-place/restored-members.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4000;
 /**

@@ -25,13 +25,18 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import {
   configMaps,
   deployments,
-  replicaSets,
   namespaces,
   persistentVolumeClaims,
+  persistentVolumes,
   pods,
+  replicaSets,
+  roleBindings,
+  roles,
+  secrets,
+  serviceAccounts,
+  services,
+  statefulSets,
 } from '../../../core/api/resources.ts';
-import { persistentVolumes, roleBindings, roles, secrets } from '../../../core/api/resources.ts';
-import { serviceAccounts, services, statefulSets } from '../../../core/api/resources.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../../core/base/random.ts';

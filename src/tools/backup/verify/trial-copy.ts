@@ -2,21 +2,22 @@
 import type {
   Container,
   OwnerReference,
-  PodSpec,
   PersistentVolumeClaim,
+  PodSpec,
+  RoleBinding,
+  Service,
 } from '../../../core/api/generated/types.ts';
-import type { RoleBinding, Service } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { AWAITS_RESTORE, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
+import { withPodSpec } from '../objects/claim-users.ts';
+import { isSet, overrideVariantsOf } from '../objects/set-objects.ts';
+import { sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { withOperatorCa } from '../restore/operators/own-databases.ts';
-import { isSet, overrideVariantsOf } from '../objects/set-objects.ts';
-import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
-import { withPodSpec } from '../objects/claim-users.ts';
-import { sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 import { withoutMesh } from './without-mesh.ts';
 
 /** The copy gets NetworkPolicies of its own, and needs no PodDisruptionBudget. */

@@ -1,17 +1,17 @@
 // Restores an application into an isolated scratch namespace, observes it, and deletes the copy.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
-import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { REFUSED } from '../../../core/volume-guard/return-volume.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
+import { REFUSED } from '../../../core/volume-guard/return-volume.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
 import { namedPodTemplatesOf } from '../objects/claim-users.ts';
-import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
@@ -19,9 +19,9 @@ import { deleteUnexaminedClaim, cleanupContextOf } from '../restore/claims/new-v
 import { restoreObjects } from '../restore/objects/restore-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { refuseExistingVolumes, withProvisioningClasses } from './fresh-volumes.ts';
+import type { GatedObjects } from './gated-objects.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers, type Isolation } from './isolation.ts';
 import { observeCopy, type RestoredCopy } from './observe-copy.ts';
-import type { GatedObjects } from './gated-objects.ts';
 import type { Observation } from './plan/verdict.ts';
 import { withScratchNamespace, type ScratchNamespace } from './scratch-namespace.ts';
 import { withStartGate } from './start-gate.ts';

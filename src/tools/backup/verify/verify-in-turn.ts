@@ -5,12 +5,12 @@ import { operationContextOf } from '../../../core/volume-copy/operation-context.
 import { describeBackups } from '../format/backup-description.ts';
 import { backupScopeOf } from '../format/backup-format.ts';
 import { readClusterIdentity, clusterOriginOf } from '../format/cluster-id.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 import { hasRules } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
 import { POLICIES_NOT_ENFORCED_TEXT } from './isolation.ts';
 import { nextNamespaces } from './plan/next-namespaces.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
-import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 
 /**
  * Verifies the next namespace. An inconclusive result is not stored, so the same namespace would

@@ -1,18 +1,23 @@
 // `ordinal backup verify`: tries a backup, stores the result with it, and applies the retention.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
-import { keyOf, nameOf, namespacedName, splitKey } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  keyOf,
+  nameOf,
+  namespacedName,
+  splitKey,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { started } from '../../../core/api/ordinal/stopped-objects.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { withOutageRetries } from '../../../core/client/outage-retries.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
-import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
-import { quotedCommand } from '../../../core/base/pure/command.ts';
+import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { readDescription } from '../format/backup-description.ts';
 import { DamagedBackup, scopeName, backupScopeOf, ignoreDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
@@ -41,8 +46,8 @@ import {
   type VerificationVerdict,
 } from './plan/verdict.ts';
 import { newScratchName } from './scratch-namespace.ts';
-import { verificationScopeOf } from './verification-scope.ts';
 import { runTrialCopy } from './try-copy.ts';
+import { verificationScopeOf } from './verification-scope.ts';
 
 export interface VerifyOptions extends OpenBackupOptions, RetentionPolicy {
   /** A shell command that has to succeed in every pod that has restored data. */

@@ -1,6 +1,7 @@
 // Finds the texts that no report may show, by their names and by their values, and hides them.
 import type { Container, Secret } from '../../../core/api/generated/types.ts';
 import type { FieldChange } from '../../../core/api/meta/changed-fields.ts';
+import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import {
   isJsonObject,
   isNumber,
@@ -8,7 +9,6 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { isSecretPath, mentionsSecret } from './secret-names.ts';
-import { jsonText } from '../../../core/api/meta/exact-json.ts';
 
 const HIDDEN = '***';
 /**

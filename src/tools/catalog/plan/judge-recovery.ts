@@ -1,6 +1,10 @@
 // Applies what the catalog knows about restoring operators to one object.
-import { isJsonObject } from '../../../core/api/meta/object.ts';
-import type { Json, JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import { ONE_TIME_ACTION_PATTERNS, OPERATOR_RECOVERIES } from './recoveries.ts';
 import type { FieldMatch, Path } from './recovery.ts';

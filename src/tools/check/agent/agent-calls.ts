@@ -4,10 +4,12 @@ import type { MemberRead } from '../plan/traffic.ts';
 import type {
   AgentCalls,
   AnswerOf,
+  LoginAnswer,
+  LoginRequest,
+  MemberAddress,
   MembersRequest,
   RequestOf,
 } from '../plan/workloads/agent-messages.ts';
-import type { LoginAnswer, LoginRequest, MemberAddress } from '../plan/workloads/agent-messages.ts';
 import { IdSet } from '../plan/workloads/id-set.ts';
 import type { Driver, Session } from './driver.ts';
 import {

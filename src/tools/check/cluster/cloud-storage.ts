@@ -3,8 +3,8 @@ import type { StorageClass } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { csiDrivers } from '../../../core/api/other-resources.ts';
 import { persistentVolumeClaims, storageClasses } from '../../../core/api/resources.ts';
-import { LOCAL_PROVISIONER, WORLD_WRITABLE } from '../../../core/api/storage/volume-disk.ts';
 import { NO_PROVISIONER } from '../../../core/api/storage/has-driver.ts';
+import { LOCAL_PROVISIONER, WORLD_WRITABLE } from '../../../core/api/storage/volume-disk.ts';
 import type { Client } from '../../../core/client/client.ts';
 
 const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class';

@@ -3,6 +3,7 @@
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
+import { runTool } from '../../../core/shell/run-tool.ts';
 import {
   notInstalled,
   type ApplicationSource,
@@ -12,7 +13,6 @@ import {
 } from '../../lint/render/application-source.ts';
 import { renderSource } from '../../lint/render/render-source.ts';
 import { chartArguments } from '../../lint/render/run-helm.ts';
-import { runTool } from '../../../core/shell/run-tool.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
 import { applyObjects, deleteObjects, isNamespaceOrCrd } from './apply-objects.ts';
 import { changedImmutableFields, isAboutImmutableFields } from './immutable-fields.ts';

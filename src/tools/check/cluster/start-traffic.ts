@@ -2,8 +2,8 @@
 import type { Secret } from '../../../core/api/generated/types.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import { poll } from '../../../core/client/poll.ts';
+import { secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { Application } from '../observe/application.ts';
 import type { Ids } from '../plan/id-ranges.ts';

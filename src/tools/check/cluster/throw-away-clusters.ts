@@ -1,11 +1,11 @@
 // The embedded clusters of `ordinal check`. They are deleted when this process ends, however it
 // ends.
 import { join } from 'node:path';
+import { saveCheckpoint } from '../../../cluster/checkpoint/save.ts';
+import { startTemporaryCluster } from '../../../cluster/host/lifecycle/temporary-cluster.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { nodes } from '../../../core/api/resources.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
-import { saveCheckpoint } from '../../../cluster/checkpoint/save.ts';
-import { startTemporaryCluster } from '../../../cluster/host/lifecycle/temporary-cluster.ts';
 import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import type { CheckedCluster, ClusterSource } from '../checked-cluster.ts';
 import { provideStorageClasses, useCloudDisks } from './cloud-storage.ts';

@@ -1,7 +1,7 @@
 // Runs helm and the user's shell commands against the checked cluster, and against no other.
 import { join } from 'node:path';
-import { notInstalled, type ProcessContext } from '../../lint/render/application-source.ts';
 import { runTool } from '../../../core/shell/run-tool.ts';
+import { notInstalled, type ProcessContext } from '../../lint/render/application-source.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
 
 /** A command that hangs must not hang the check. */

@@ -1,4 +1,5 @@
 // The fault `disk-full` fills the volumes of a member, and is healed by expanding them.
+import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { nameOf, namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
@@ -11,7 +12,6 @@ import {
 import { StatusError } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { systemClock } from '../../../core/base/clock.ts';
-import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { restartsOf } from '../plan/application-state.ts';
 import { claimsOf } from '../plan/subject.ts';

@@ -1,13 +1,13 @@
 // The interface of a fault, and the helpers that inject faults into an embedded cluster.
-import type { Pod } from '../../../core/api/generated/types.ts';
-import { namespacedName } from '../../../core/api/meta/object.ts';
-import type { Breakage } from '../../../core/api/ordinal/breakage.ts';
-import { pods } from '../../../core/api/resources.ts';
 import {
   injectFaults,
   FaultRefused,
   type FaultTarget,
 } from '../../../cluster/faults/inject-faults.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { namespacedName } from '../../../core/api/meta/object.ts';
+import type { Breakage } from '../../../core/api/ordinal/breakage.ts';
+import { pods } from '../../../core/api/resources.ts';
 import type { Injection } from '../plan/schedules/schedule.ts';
 import type { CheckedMember, PodGroup } from '../plan/subject.ts';
 import { RunSkippedError, type Run } from '../run/run.ts';

@@ -3,8 +3,13 @@ import { allMembers } from '../plan/application-state.ts';
 import { isReplicated, targetsOf } from '../plan/layout.ts';
 import { lastRolesOf } from '../plan/run-state.ts';
 import { FAULT_TRAITS } from '../plan/schedules/fault-traits.ts';
-import type { FaultName, Injection, Schedule, FaultTarget } from '../plan/schedules/schedule.ts';
-import { stepText } from '../plan/schedules/schedule.ts';
+import {
+  stepText,
+  type FaultName,
+  type FaultTarget,
+  type Injection,
+  type Schedule,
+} from '../plan/schedules/schedule.ts';
 import type { CheckedMember, CheckedApplication } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
 import { diskFull } from './disk-full.ts';

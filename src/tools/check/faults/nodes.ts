@@ -1,7 +1,7 @@
 // The faults `power-loss` and `partition` take nodes away for a while.
+import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { nodes } from '../../../core/api/resources.ts';
-import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { allMembers } from '../plan/application-state.ts';
 import type { Run } from '../run/run.ts';

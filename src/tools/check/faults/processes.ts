@@ -1,7 +1,7 @@
 // The faults `crash` and `pause` kill and freeze the processes of members.
+import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
-import { healTarget } from '../../../cluster/faults/inject-faults.ts';
 import { restartsOf } from '../plan/application-state.ts';
 import type { CheckedMember } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';

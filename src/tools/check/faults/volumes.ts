@@ -1,9 +1,9 @@
 // The faults that return a member with other data than it had: none, old or damaged.
+import { damageFile } from '../../../cluster/faults/damage-file.ts';
+import { replaceVolumes } from '../../../cluster/faults/replace-volume.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.ts';
-import { damageFile } from '../../../cluster/faults/damage-file.ts';
-import { replaceVolumes } from '../../../cluster/faults/replace-volume.ts';
 import { listStoredFiles } from '../observe/member-files.ts';
 import { allMembers } from '../plan/application-state.ts';
 import { filesToDamage } from '../plan/file-changes.ts';

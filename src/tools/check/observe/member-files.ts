@@ -5,13 +5,13 @@ import type { WrittenFiles } from '../../../core/api/ordinal/written-files.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
-import { sqliteState } from './sqlite-state.ts';
 import { allMembers } from '../plan/application-state.ts';
 import { mentionsPath } from '../plan/data-files.ts';
 import type { ClaimMount, MemberFiles } from '../plan/history.ts';
 import { withUnchangedTablesOnly } from '../plan/sqlite-rows.ts';
 import type { CheckedMember } from '../plan/subject.ts';
 import type { Application } from './application.ts';
+import { sqliteState } from './sqlite-state.ts';
 
 /**
  * The time between two listings. A table that changes within it is being written by the

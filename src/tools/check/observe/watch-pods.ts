@@ -5,8 +5,8 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
-import { SharedInformer } from '../../../core/client/shared-informer.ts';
 import { poll } from '../../../core/client/poll.ts';
+import { SharedInformer } from '../../../core/client/shared-informer.ts';
 import type { Application } from './application.ts';
 
 const SYNC_MS_MAX = 60_000;

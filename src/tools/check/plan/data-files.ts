@@ -1,8 +1,8 @@
 // Finds the data files that a pod has written outside its PVCs. Most applications are unknown to
 // the check, so a file is reported only on good evidence.
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
-import { DATABASE_FILE, WRITE_AHEAD_LOG } from '../../catalog/plan/file-names.ts';
 import { isBelow } from '../../catalog/plan/data/data-paths.ts';
+import { DATABASE_FILE, WRITE_AHEAD_LOG } from '../../catalog/plan/file-names.ts';
 import type { ClaimMount, MemberFiles } from './history.ts';
 
 const DATA_NAME = /\/(data[^/]*|[^/]*[-_]data|db|database|storage|store)(\/|$)|\.(db|sqlite3?)$/i;

@@ -1,8 +1,14 @@
 // Derives the level of evidence for each store's data from the rules' comparisons.
 import { acceptanceOf, faultStepsOf, type History } from './history.ts';
 import { hasAnyPvc, storesOf } from './layout.ts';
-import { EVIDENCE_LEVELS, type ComparedData, type Outcome, type EvidenceLevel } from './report.ts';
-import type { PassingEvidence, StoreEvidence } from './report.ts';
+import {
+  EVIDENCE_LEVELS,
+  type ComparedData,
+  type EvidenceLevel,
+  type Outcome,
+  type PassingEvidence,
+  type StoreEvidence,
+} from './report.ts';
 
 export const comparedCountOf = (
   compared: readonly ComparedData[],

@@ -2,10 +2,10 @@
 // has no manifests and no Secrets, so it can be saved with a history.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
-import { applicationOf, type Application } from '../../lint/plan/application.ts';
 import { directoriesOffPvc, outlivesPod } from '../../catalog/plan/data/data-directories.ts';
 import { serversIn } from '../../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
+import { applicationOf, type Application } from '../../lint/plan/application.ts';
 import { mainContainerOf } from './application-state.ts';
 import { isSet, type PodGroup, type CheckedApplication } from './subject.ts';
 import type { Database } from './workloads/find-databases.ts';

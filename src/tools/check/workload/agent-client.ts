@@ -7,8 +7,13 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { connectToPod } from '../../../core/client/connect-to-pod.ts';
 import { poll } from '../../../core/client/poll.ts';
 import type { WriteRun } from '../plan/traffic.ts';
-import { AGENT_PORT, type AgentCalls, type AnswerLine } from '../plan/workloads/agent-messages.ts';
-import type { AnswerOf, RequestOf } from '../plan/workloads/agent-messages.ts';
+import {
+  AGENT_PORT,
+  type AgentCalls,
+  type AnswerLine,
+  type AnswerOf,
+  type RequestOf,
+} from '../plan/workloads/agent-messages.ts';
 import { containerOf, deleteClientPod, whyClientStopped } from './client-pod.ts';
 import type { WorkloadContext } from './workload.ts';
 

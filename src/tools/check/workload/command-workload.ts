@@ -1,10 +1,10 @@
 // The workload of `--write` and `--read`: shell commands in a pod that resembles a member.
 import type { HostAlias, Pod } from '../../../core/api/generated/types.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { withTimeout } from '../../../core/base/with-timeout.ts';
 import { execInPod } from '../../../core/client/exec.ts';
 import { readLogLines } from '../../../core/client/pod-streams.ts';
 import { poll } from '../../../core/client/poll.ts';
-import { withTimeout } from '../../../core/base/with-timeout.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import { commandPod } from '../plan/workloads/client-pods.ts';
 import { commandBaseContainer, type Database } from '../plan/workloads/find-databases.ts';

@@ -8,15 +8,18 @@ import {
   replacementLogins,
   type Credentials,
 } from '../plan/workloads/credentials.ts';
+import { findDatabaseAgain, type DatabaseState } from '../plan/workloads/database-state.ts';
 import type { Database } from '../plan/workloads/find-databases.ts';
-import { chooseService, hasService, membersOf, podAddresses } from '../plan/workloads/routes.ts';
 import {
+  cachedHostAliases,
+  chooseService,
+  hasService,
+  membersOf,
+  podAddresses,
   routeByAddress,
   routeOf,
-  cachedHostAliases,
   type ServicePortName,
 } from '../plan/workloads/routes.ts';
-import { findDatabaseAgain, type DatabaseState } from '../plan/workloads/database-state.ts';
 import { AgentGone, type AgentClient } from './agent-client.ts';
 import { allowClientTraffic } from './client-pod.ts';
 import { startAgent, type AgentContext } from './start-agent.ts';

@@ -1,10 +1,10 @@
 // Starts the agent of a database in a pod, with an image that needs no registry where that is
 // possible.
+import { readCheckAgent } from '../../../cluster/host/program-path.ts';
 import type { HostAlias } from '../../../core/api/generated/types.ts';
 import { nodes } from '../../../core/api/resources.ts';
-import { driverOf } from '../../catalog/plan/workload-names.ts';
-import { readCheckAgent } from '../../../cluster/host/program-path.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { driverOf } from '../../catalog/plan/workload-names.ts';
 import { AGENT_FILE, agentPod } from '../plan/workloads/client-pods.ts';
 import type { ServedDatabase } from '../plan/workloads/find-databases.ts';
 import { AgentClient } from './agent-client.ts';

@@ -1,10 +1,15 @@
 // Starts a workload for each database of an application, and waits for its first write.
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
 import { poll } from '../../../core/client/poll.ts';
+import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
 import type { LoginAnswer } from '../plan/workloads/agent-messages.ts';
 import { findCredentials } from '../plan/workloads/credentials.ts';
+import {
+  splitIndependentMembers,
+  findDatabaseAgain,
+  type DatabaseState,
+} from '../plan/workloads/database-state.ts';
 import {
   findDatabases,
   findServedDatabases,
@@ -18,11 +23,6 @@ import {
   podAddresses,
   routeByAddress,
 } from '../plan/workloads/routes.ts';
-import {
-  splitIndependentMembers,
-  findDatabaseAgain,
-  type DatabaseState,
-} from '../plan/workloads/database-state.ts';
 import type { AgentClient } from './agent-client.ts';
 import { CommandWorkload } from './command-workload.ts';
 import { ProtocolWorkload } from './protocol-workload.ts';

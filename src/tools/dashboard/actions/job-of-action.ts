@@ -1,8 +1,13 @@
 // Builds the commands for each dashboard button. Pure: it sends no request and runs nothing.
 import type { Deployment, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import { isJsonObject, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  isJsonObject,
+  nameOf,
+  namespaceOf,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
 import { createMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -11,10 +16,16 @@ import {
   FAULT_DESCRIPTIONS,
   breakageNames,
 } from '../../../core/api/ordinal/breakage.ts';
+import { claimNames } from '../../../core/api/ordinal/members.ts';
 import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
-import { claimNames } from '../../../core/api/ordinal/members.ts';
 import { ordinalOf } from '../../../statefulset/controller/plan/identity.ts';
+import {
+  previousRevision,
+  restartPatch,
+  undoPatch,
+  type SetPatch,
+} from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import {
   kubectl,
   plainKubectl,
@@ -22,12 +33,6 @@ import {
   type Command,
 } from '../../explain/plan/command.ts';
 import type { Reason } from '../../explain/plan/reason.ts';
-import {
-  previousRevision,
-  restartPatch,
-  undoPatch,
-  type SetPatch,
-} from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import { amountOf } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { DashboardAction, ActionType } from '../protocol.ts';

@@ -1,8 +1,12 @@
 // Watches the resources behind all views, once for all browser tabs, and monitors the API server's
 // reachability.
 import { DEFAULT_VERSION } from '../../../core/api/emulated-version.ts';
-import { controllerOf, namespaceOf, nameOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import * as other from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';

@@ -1,12 +1,19 @@
 // Assembles a workload from the cache, with its pods and the facts that explain it.
-import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
-import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { memberPodsOf } from '../../../statefulset/controller/plan/observed-set.ts';
+import {
+  memberPodsOf,
+  withSetDefaults,
+} from '../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../../explain/plan/facts.ts';
-import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
 import type { Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 

@@ -1,10 +1,10 @@
 // Runs the commands of the page's buttons, against the cluster that the page shows.
 import { spawn } from 'node:child_process';
 import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
-import type { Invocation, ProgramRunner } from '../actions/job.ts';
-import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
-import { isInPath } from '../../../core/shell/is-in-path.ts';
 import { commandWriter, clusterArguments } from '../../../core/shell/command-writer.ts';
+import { isInPath } from '../../../core/shell/is-in-path.ts';
+import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
+import type { Invocation, ProgramRunner } from '../actions/job.ts';
 
 export interface ClusterPrograms extends ProgramRunner {
   /** Resolves when all commands have exited. An interrupted backup needs time to clean up. */

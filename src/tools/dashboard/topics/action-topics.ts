@@ -1,5 +1,6 @@
 // The topics that change a cluster, and those that preview such a change.
 import type { Service } from '../../../core/api/generated/types.ts';
+import { changedFields } from '../../../core/api/meta/changed-fields.ts';
 import {
   nameOf,
   namespaceOf,
@@ -7,17 +8,17 @@ import {
   type JsonObject,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
-import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
-import { inOrderOfApply, reviewApply } from '../../apply/review.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { scaleObject } from '../../../core/client/scale-object.ts';
 import { reviewChange } from '../../apply/review-change.ts';
+import { inOrderOfApply, reviewApply } from '../../apply/review.ts';
 import type { Forecast } from '../../explain/forecast.ts';
-import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
-import { changedFields } from '../../../core/api/meta/changed-fields.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { editedFields, jobOfAction } from '../actions/job-of-action.ts';
@@ -27,13 +28,13 @@ import {
   type Invocation,
   type ProgramRunner,
 } from '../actions/job.ts';
+import { PortForwards } from '../actions/port-forwards.ts';
 import {
   requiredPermissions,
   PermissionChecker,
   permissionsForAdvice,
   type RequiredPermission,
 } from '../actions/required-permissions.ts';
-import { PortForwards } from '../actions/port-forwards.ts';
 import { reviewJob } from '../actions/review-job.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { factsIn, workloadRefOf } from '../cluster/workloads.ts';
@@ -43,7 +44,6 @@ import { plannedObject } from '../views/planned-object.ts';
 import { yamlOf } from '../views/revision-views.ts';
 import { selectedPods } from '../views/service-rows.ts';
 import { sendOnChange, type Handlers } from './topic.ts';
-import { scaleObject } from '../../../core/client/scale-object.ts';
 
 export interface ActionTools {
   readonly state: ClusterState;

@@ -1,9 +1,9 @@
 // The topic that runs one audit of the cluster, as `ordinal audit` does. The page reopens the topic
 // to repeat the audit.
-import { auditCluster } from '../../audit/audit-cluster.ts';
-import { viewOf } from '../../audit/report/view.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { auditCluster } from '../../audit/audit-cluster.ts';
+import { viewOf } from '../../audit/report/view.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import type { Handlers } from './topic.ts';
 

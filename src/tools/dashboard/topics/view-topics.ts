@@ -20,11 +20,11 @@ import type {
   VolumeRow,
 } from '../protocol.ts';
 import { eventViews } from '../views/event-views.ts';
-import { usageChartsView } from '../views/usage-charts-view.ts';
-import { timelineView } from '../views/timeline-view.ts';
 import { allocatableOf, nodeRow } from '../views/node-rows.ts';
 import { serviceRow } from '../views/service-rows.ts';
 import { snapshotRows } from '../views/snapshot-rows.ts';
+import { timelineView } from '../views/timeline-view.ts';
+import { usageChartsView } from '../views/usage-charts-view.ts';
 import { volumeRows } from '../views/volume-rows.ts';
 import { workloadView } from '../views/workload-view.ts';
 import { Overview } from './overview.ts';

@@ -9,15 +9,15 @@ import type {
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../../core/api/meta/object.ts';
 import { type AnySet, isDividedSet } from '../../../core/api/ordinal/any-set.ts';
-import { parseTime } from '../../../core/base/pure/time.ts';
 import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { Command } from '../../explain/plan/command.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';
 import { explainLonePod } from '../../explain/plan/explain-object.ts';
-import { explainSet } from '../../explain/plan/sets/explain-set.ts';
 import type { MemberReport, Reason, Step } from '../../explain/plan/reason.ts';
+import { explainSet } from '../../explain/plan/sets/explain-set.ts';
 import { type WriteStep, writeText } from '../../explain/written.ts';
-import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Advice, StatusTone, WaitView } from '../protocol.ts';
 

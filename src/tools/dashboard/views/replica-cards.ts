@@ -1,10 +1,10 @@
 // A set as a row of replica cards. The ordinals are fixed, while their pods come and go.
+import { claimNames as claimsOfPod } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { isStopped, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
-import { claimNames as claimsOfPod } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { claimNames, ordinalState, podNameOf } from '../../../core/api/ordinal/members.ts';
+import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { clusterByOrdinal } from '../../../statefulset/controller/plan/divided/division.ts';
 import { ordinalOf, parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { listedOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';

@@ -4,8 +4,8 @@ import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/gene
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { templateAtRevision } from '../../../statefulset/controller/plan/revisions.ts';
-import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import { revisionHistoryOf } from '../../../statefulset/rollout/plan/rollout-changes.ts';
+import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import type { RevisionMark, RevisionView } from '../protocol.ts';
 import { updateRevisionOf } from './diagnosis.ts';
 

@@ -1,10 +1,10 @@
 // Services with the pods behind them, and why a connection would be refused.
 import type { Pod, Service } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { explainService } from '../../explain/plan/kinds/explain-service.ts';
-import type { ClusterFacts } from '../../explain/plan/facts.ts';
-import type { WriteStep } from '../../explain/written.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import type { ClusterFacts } from '../../explain/plan/facts.ts';
+import { explainService } from '../../explain/plan/kinds/explain-service.ts';
+import type { WriteStep } from '../../explain/written.ts';
 import { refOf } from '../cluster/workloads.ts';
 import type { ServiceRow } from '../protocol.ts';
 import { TONE_OF_SEVERITY, waitView } from './diagnosis.ts';

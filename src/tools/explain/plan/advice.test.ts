@@ -1,5 +1,6 @@
 // The limits of advice whose effect test/scenarios/advice shows on a cluster.
 import { describe, expect, it } from 'vitest';
+import { buildNode } from '../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type {
   ControllerRevision,
   PersistentVolumeClaim,
@@ -12,8 +13,6 @@ import { volumesWithClaims } from '../../../statefulset/controller/plan/claims.t
 import { revisionData } from '../../../statefulset/controller/plan/revisions.ts';
 import { buildSetWithClaims } from '../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { buildSet } from '../../../statefulset/controller/plan/testing/set-builder.ts';
-import { buildNode } from '../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
-import { explainSet } from './sets/explain-set.ts';
 import {
   buildFacts,
   memberOf,
@@ -23,6 +22,7 @@ import {
 } from './facts.fixture.ts';
 import type { ClusterFacts } from './facts.ts';
 import { build, secondsAgo, textAbout } from './objects.fixture.ts';
+import { explainSet } from './sets/explain-set.ts';
 
 const deletionsIn = (text: string) => text.match(/(?<=kubectl delete pod\/)\S+/g) ?? [];
 

@@ -1,11 +1,11 @@
 // The commands that explanations suggest. They stay structured until they are printed, because only
 // then are the cluster and the way to invoke `ordinal` known.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { Command } from '../../../core/base/pure/command.ts';
-import { helmReleaseOf, helmUpgradeCommand } from '../../../core/api/meta/helm-release.ts';
-import { resizedClaims } from '../../owners/plan/resized-claims.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { helmReleaseOf, helmUpgradeCommand } from '../../../core/api/meta/helm-release.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
+import type { Command } from '../../../core/base/pure/command.ts';
+import { resizedClaims } from '../../owners/plan/resized-claims.ts';
 
 export type { Command };
 

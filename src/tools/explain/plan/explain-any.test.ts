@@ -1,7 +1,7 @@
 // Nodes, autoscalers, definitions, what all pods have in common, and a namespace as a whole.
 import { describe, expect, test } from 'vitest';
-import type * as types from '../../../core/api/generated/types.ts';
 import { buildNode } from '../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
+import type * as types from '../../../core/api/generated/types.ts';
 import { explainNamespace, explainObject, worstFirst } from './explain-any.ts';
 import { buildFacts, warningAbout } from './facts.fixture.ts';
 import { build, CRASHED, podNamed, secondsAgo, textAbout, verdictOn } from './objects.fixture.ts';

@@ -1,4 +1,5 @@
 // Explains an object of any supported kind, or all problems in a namespace.
+import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { Job, Pod } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -7,11 +8,13 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { NEVER_READY_GATE } from '../../../core/api/ordinal/restore-marks.ts';
 import * as others from '../../../core/api/other-resources.ts';
 import * as resources from '../../../core/api/resources.ts';
+import { explainClaimObject, explainLonePod, explainMemberOf, setOfPod } from './explain-object.ts';
+import type { ClusterFacts } from './facts.ts';
+import { withHelmRemedies } from './helm-remedies.ts';
 import { explainAutoscaler } from './kinds/explain-autoscaler.ts';
 import { explainCronJob } from './kinds/explain-cronjob.ts';
 import { explainDaemonSet } from './kinds/explain-daemonset.ts';
@@ -20,14 +23,11 @@ import { explainDeployment } from './kinds/explain-deployment.ts';
 import { explainIngress } from './kinds/explain-ingress.ts';
 import { explainJob } from './kinds/explain-job.ts';
 import { explainNodeObject } from './kinds/explain-node-object.ts';
-import { explainClaimObject, explainLonePod, explainMemberOf, setOfPod } from './explain-object.ts';
-import { explainOtherPods } from './pods/explain-others.ts';
 import { explainService } from './kinds/explain-service.ts';
-import { explainSet } from './sets/explain-set.ts';
-import type { ClusterFacts } from './facts.ts';
-import { withHelmRemedies } from './helm-remedies.ts';
-import { SEVERITIES, type DerivedExplanation } from './reason.ts';
+import { explainOtherPods } from './pods/explain-others.ts';
 import { withNotesOnMachine } from './pods/plain-processes.ts';
+import { SEVERITIES, type DerivedExplanation } from './reason.ts';
+import { explainSet } from './sets/explain-set.ts';
 
 /**
  * Causes come before their effects. Objects with equally bad problems are reported in this order.

@@ -1,17 +1,17 @@
 // Explains one pod or PVC, together with the members of its set that it waits for.
-import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import type { ClusterFacts } from './facts.ts';
+import { explainPod, stateOf } from './pods/explain-pod.ts';
+import { buildExplanation, type DerivedExplanation, type MemberReport } from './reason.ts';
+import { explainSet } from './sets/explain-set.ts';
 import { notesOnAttributesClasses } from './volumes/claim-edit-notes.ts';
 import { notesOnReleasedVolumes } from './volumes/deleted-claims.ts';
 import { explainClaim } from './volumes/explain-claim.ts';
 import { explainFullClaim } from './volumes/explain-full-volume.ts';
-import { explainPod, stateOf } from './pods/explain-pod.ts';
-import { explainSet } from './sets/explain-set.ts';
-import type { ClusterFacts } from './facts.ts';
-import { buildExplanation, type DerivedExplanation, type MemberReport } from './reason.ts';
 
 /** Explains a pod that belongs to no set. */
 export function explainLonePod(pod: Pod, facts: ClusterFacts): DerivedExplanation {

@@ -1,8 +1,9 @@
 // Facts for the tests of this folder, and explanations in a few words.
+import { buildNode } from '../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type { Event, Pod, StatefulSet } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { buildNode } from '../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
+import { ownerReferenceToSet } from '../../../statefulset/controller/plan/identity.ts';
 import {
   buildMember,
   DEFAULT_OPTIONS,
@@ -11,10 +12,9 @@ import {
   OLD_REVISION,
   type PodCondition,
 } from '../../../statefulset/controller/plan/testing/set-builder.ts';
-import { ownerReferenceToSet } from '../../../statefulset/controller/plan/identity.ts';
 import { commandText } from '../written.ts';
-import { explainSet } from './sets/explain-set.ts';
 import type { ClusterFacts } from './facts.ts';
+import { explainSet } from './sets/explain-set.ts';
 
 /** Nothing is forbidden, and there is nothing but two nodes. */
 export function buildFacts(parts: Partial<ClusterFacts> = {}): ClusterFacts {

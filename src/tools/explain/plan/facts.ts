@@ -21,8 +21,8 @@ import type {
   StorageClass,
 } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { UnusableSecret } from '../../../core/api/networking/tls-secret.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { FileSystem } from '../../../core/api/storage/volume-usage.ts';
 import type { EngineOptions } from '../../../statefulset/controller/plan/snapshot.ts';
 import type { PodWithDataOutside } from '../../stops/plan/stop-losses.ts';

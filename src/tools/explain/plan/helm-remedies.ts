@@ -1,9 +1,9 @@
 // An object of a Helm release is corrected through Helm. A direct change would be reverted by the
 // next upgrade, or conflict with it.
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { helmReleaseOf, helmRollbackText } from '../../../core/api/meta/helm-release.ts';
-import type { DerivedExplanation, Reason, Step } from './reason.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { objectArguments } from './command.ts';
+import type { DerivedExplanation, Reason, Step } from './reason.ts';
 
 /** Explains upgrades, and replaces the steps that would edit or roll back the object directly. */
 export function withHelmRemedies<T extends DerivedExplanation>(

@@ -1,5 +1,6 @@
 // One version of an application, decoded and indexed, so that the rules take linear time.
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import { DecodeError, type ValuePath } from '../../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -7,9 +8,8 @@ import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import { type AnySet, type AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../core/api/ordinal/operator-names.ts';
 import { append } from '../../../core/base/pure/lists.ts';
-import { identityOf } from './object-names.ts';
-import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import { workloadOf, type Workload } from '../../catalog/plan/data/workload.ts';
+import { identityOf } from './object-names.ts';
 
 export interface Application {
   /** The decoded objects, including hooks, by `identityOf`. */

@@ -3,8 +3,8 @@ import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import { matchesSelector } from '../../../core/api/meta/match-selector.ts';
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
-import { type Application, objectsOfKind } from './application.ts';
 import type { Workload } from '../../catalog/plan/data/workload.ts';
+import { type Application, objectsOfKind } from './application.ts';
 
 export function budgetedWorkloads(application: Application): [PodDisruptionBudget, Workload[]][] {
   const byLabel = new Map<string, Workload[]>();

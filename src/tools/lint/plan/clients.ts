@@ -4,14 +4,17 @@ import type { Secret, Service } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromMap } from '../../../core/api/meta/labels.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
+import { settingsText } from '../../catalog/plan/data/data-paths.ts';
+import {
+  allContainers,
+  objectInNamespaceOf,
+  type Workload,
+} from '../../catalog/plan/data/workload.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
 import { objectsOfKind, type Application } from './application.ts';
-import { objectInNamespaceOf } from '../../catalog/plan/data/workload.ts';
 import type { Change } from './change.ts';
 import { valuesOf } from './credentials.ts';
-import { settingsText } from '../../catalog/plan/data/data-paths.ts';
 import { identityOf } from './object-names.ts';
-import { allContainers, type Workload } from '../../catalog/plan/data/workload.ts';
 
 /**
  * Returns a function that lists the names of the Services through which clients reach a workload.

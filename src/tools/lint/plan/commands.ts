@@ -1,11 +1,11 @@
 // The commands that several rules print. They can be run more than once.
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { Workload } from '../../catalog/plan/data/workload.ts';
 import { deletionWithPods } from '../../owners/plan/recreation.ts';
 import type { Change } from './change.ts';
 import type { Command } from './finding.ts';
 import { identityOf, kindAndNameOf } from './object-names.ts';
-import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
-import type { Workload } from '../../catalog/plan/data/workload.ts';
 
 /** Runs in the namespace of the object. */
 export function kubectlInNamespaceOf(object: KubernetesObject, ...args: string[]): Command {

@@ -3,11 +3,15 @@ import type { Container, Secret } from '../../../core/api/generated/types.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { base64 } from '../../../core/base/pure/text.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
+import {
+  allContainers,
+  objectInNamespaceOf,
+  podWorkloadOf,
+  type Workload,
+} from '../../catalog/plan/data/workload.ts';
 import { secretKindOf, type SecretKind } from '../../catalog/plan/secret-names.ts';
 import { objectsOfKind, type Application } from './application.ts';
-import { objectInNamespaceOf } from '../../catalog/plan/data/workload.ts';
 import { identityOf } from './object-names.ts';
-import { allContainers, podWorkloadOf, type Workload } from '../../catalog/plan/data/workload.ts';
 
 export interface Credential {
   /**

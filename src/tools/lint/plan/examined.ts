@@ -1,11 +1,11 @@
 // Counts what the rules have looked at, and what they could not.
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { operatedStoreOf } from '../../catalog/plan/operated-store.ts';
 import { isHook, objectsOfKind } from './application.ts';
 import type { Change } from './change.ts';
 import { runsScript } from './effect/hook-script.ts';
 import { identityOf } from './object-names.ts';
-import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 
 export interface ExaminedCounts {
   /** The number of workloads in either version. */

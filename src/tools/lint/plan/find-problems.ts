@@ -1,6 +1,6 @@
 // Applies all rules, and marks the findings that the user has accepted.
-import { acceptsFinding } from './acceptance.ts';
 import { ACCEPT_ANNOTATION } from '../../catalog/plan/data/data-outside.ts';
+import { acceptsFinding } from './acceptance.ts';
 import { changeOf, withoutUpgrade, type Change, type Rule } from './change.ts';
 import {
   RULE_NAMES,
@@ -28,9 +28,9 @@ import { namespaceDeleted } from './rules/namespace-deleted.ts';
 import { noReadinessProbe } from './rules/no-readiness-probe.ts';
 import { objectMissing } from './rules/object-missing.ts';
 import { operatorStorageRule } from './rules/operator-storage.ts';
-import { pvcDeleted } from './rules/pvc-deleted.ts';
 import { pvcDeletedOnRollback } from './rules/pvc-deleted-on-rollback.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
+import { pvcDeleted } from './rules/pvc-deleted.ts';
 import { pvcShared } from './rules/pvc-shared.ts';
 import { replicasUnrelated } from './rules/replicas-unrelated.ts';
 import { rollingUpdateOnRwo } from './rules/rolling-update-on-rwo.ts';

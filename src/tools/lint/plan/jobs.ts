@@ -1,10 +1,10 @@
 // The Jobs and hooks that mount a PVC. Their pods keep it in use even after they have finished.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
+import { podWorkloadOf, type Workload } from '../../catalog/plan/data/workload.ts';
 import { isHook, objectsOfKind, type Application } from './application.ts';
 import { deleteCommand, kubectlInNamespaceOf } from './commands.ts';
 import type { Command } from './finding.ts';
-import { podWorkloadOf, type Workload } from '../../catalog/plan/data/workload.ts';
 
 /**
  * Caches each application's Jobs by the `NAMESPACE/NAME` of their PVCs, which keeps the rules

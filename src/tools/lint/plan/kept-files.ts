@@ -1,16 +1,16 @@
 // Pairs the containers of two versions that work on the same files.
 import { CATALOG, databaseOf, catalogEntryOf } from '../../catalog/plan/catalog.ts';
-import type { Change } from './change.ts';
 import { directoriesOf, locateVolume } from '../../catalog/plan/data/data-directories.ts';
-import { serversIn } from '../../catalog/plan/data/servers.ts';
 import {
   commandAndConfigTextsOf,
   variablesOf,
   type ContainerInVersion,
 } from '../../catalog/plan/data/data-paths.ts';
+import { serversIn } from '../../catalog/plan/data/servers.ts';
+import { allContainers } from '../../catalog/plan/data/workload.ts';
+import type { Change } from './change.ts';
 import { identityOf } from './object-names.ts';
 import { successorContainerOf, successionsOf } from './successors.ts';
-import { allContainers } from '../../catalog/plan/data/workload.ts';
 
 export interface ContainerPair {
   readonly old: ContainerInVersion;

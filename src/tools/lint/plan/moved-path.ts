@@ -1,6 +1,5 @@
 // Decides whether a container still finds its files on a volume that it keeps.
 import type { Container } from '../../../core/api/generated/types.ts';
-import { imageNameOf } from '../../catalog/plan/image.ts';
 import {
   comparablePathsOf,
   isDataSetting,
@@ -9,7 +8,6 @@ import {
   commandAndConfigTextsOf,
   withSubPaths,
 } from '../../catalog/plan/data/data-paths.ts';
-import { successorContainerOf } from './successors.ts';
 import {
   allContainers,
   containersOn,
@@ -18,6 +16,8 @@ import {
   type Workload,
   type KnownObjects,
 } from '../../catalog/plan/data/workload.ts';
+import { imageNameOf } from '../../catalog/plan/image.ts';
+import { successorContainerOf } from './successors.ts';
 
 /** A disk in one version of the application. */
 export interface DiskInVersion {

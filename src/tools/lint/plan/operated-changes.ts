@@ -1,7 +1,7 @@
 // Compares two versions of the custom resources of databases, by the catalog's rows for operators.
-import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import {
   fieldsAt,
   operatedStoreOf,

@@ -1,13 +1,16 @@
 // The commands that give the volumes of a workload to its successor, and those that give them back.
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
+import {
+  objectInNamespaceOf,
+  type PvcVolume,
+  type Workload,
+} from '../../catalog/plan/data/workload.ts';
 import type { Application } from './application.ts';
-import { objectInNamespaceOf } from '../../catalog/plan/data/workload.ts';
 import type { Change } from './change.ts';
 import { stopCommands, stopBothVersions } from './commands.ts';
 import type { Command, Problem, Step } from './finding.ts';
 import { deleteJobPodsCommands, jobsMounting } from './jobs.ts';
 import { identityOf, listText } from './object-names.ts';
-import type { PvcVolume, Workload } from '../../catalog/plan/data/workload.ts';
 
 interface Move {
   readonly old: Workload;

@@ -1,8 +1,8 @@
 // What the rules are given: the objects of two versions of an application.
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import type { KindRules } from '../../../core/api/kind-rules.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { HelmVersion } from './effect/helm-versions.ts';
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 
 type Objects = readonly KubernetesObject[];
 

@@ -1,9 +1,7 @@
 // Finds the workload that takes over from a workload with data, and the PVCs that it leaves.
-import { nameOf } from '../../../core/api/meta/object.ts';
 import type { Container } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
-import { imageNameOf } from '../../catalog/plan/image.ts';
-import type { Change } from './change.ts';
 import {
   allContainers,
   containersOn,
@@ -11,6 +9,8 @@ import {
   type PvcVolume,
   type Workload,
 } from '../../catalog/plan/data/workload.ts';
+import { imageNameOf } from '../../catalog/plan/image.ts';
+import type { Change } from './change.ts';
 
 export interface WorkloadSuccessor {
   readonly old: Workload;

@@ -1,10 +1,10 @@
 // Hides the values of Secrets and passwords in findings.
 import type { Secret } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
+import { allContainers, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { redact, secretsInContainer, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { Change } from './change.ts';
 import type { Finding } from './finding.ts';
-import { allContainers, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 
 export const objectsOf = ({ before, after }: Change) => [
   ...before.objects.values(),

@@ -1,5 +1,6 @@
 // Adds to each lint finding the chart values that would implement its advice.
 import { nameOf } from '../../../core/api/meta/object.ts';
+import { quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import {
   keyOfChange,
   withSettings,
@@ -7,7 +8,6 @@ import {
   type RecommendedChange,
 } from '../../catalog/plan/wanted-change.ts';
 import type { Finding, RuleName } from '../plan/finding.ts';
-import { quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import type { ChartSource, ProcessContext } from './application-source.ts';
 import { findSettings } from './find-settings.ts';
 

@@ -3,13 +3,13 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join, resolve } from 'node:path';
 import { isJsonObject, type JsonObject } from '../../../core/api/meta/object.ts';
+import { readYamlMapping } from '../../../core/user-files/user-file.ts';
 import {
   inputError,
   type ProcessContext,
   type ProcessContextWithFolder,
 } from './application-source.ts';
 import { helmProblem, runHelm, runHelmWithRegistry } from './run-helm.ts';
-import { readYamlMapping } from '../../../core/user-files/user-file.ts';
 
 interface Dependency {
   readonly name: string;

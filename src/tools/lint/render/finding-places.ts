@@ -3,14 +3,14 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
+import { readUserFile } from '../../../core/user-files/user-file.ts';
+import { fieldLocation, type WrittenField } from '../plan/field-place.ts';
 import type { Finding } from '../plan/finding.ts';
 import { identityOf } from '../plan/object-names.ts';
 import type { SourceLocation, SourceFile } from '../plan/repository/rendered-application.ts';
 import type { LintResult } from './lint-sources.ts';
 import { OPTIONS_FILE, optionsFileIn } from './options-file-names.ts';
 import type { ApplicationFlags } from './resolve-sources.ts';
-import { readUserFile } from '../../../core/user-files/user-file.ts';
-import { fieldLocation, type WrittenField } from '../plan/field-place.ts';
 
 type Finder = (object: KubernetesObject) => SourceLocation | undefined;
 

@@ -3,8 +3,8 @@ import { releaseRecordSelector } from '../../../core/api/meta/helm-release.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { configMaps, secrets } from '../../../core/api/resources.ts';
 import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
-import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { inputError, type ProcessContext } from './application-source.ts';
 import { objectsOfRelease, withNamespaces } from './render-source.ts';
 

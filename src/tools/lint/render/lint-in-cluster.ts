@@ -14,6 +14,9 @@ import {
   isNotFound,
   isNotFoundOrForbidden,
 } from '../../../core/api/meta/status-error.ts';
+import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { heldRevisionOf, setWithRunningSpec } from '../../../core/api/ordinal/running-spec.ts';
+import { withRunningSpec } from '../../../core/api/ordinal/stopped-objects.ts';
 import { controllerRevisions, persistentVolumeClaims } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { KindFinder } from '../../../core/client/kind-finder.ts';
@@ -31,9 +34,6 @@ import { readNeighbours } from './read-neighbours.ts';
 import { crdsInUse, crdsOf, renderRelease } from './render-release.ts';
 import { renderSource, withNamespaces } from './render-source.ts';
 import { secretTextsOf } from './secret-texts.ts';
-import { heldRevisionOf, setWithRunningSpec } from '../../../core/api/ordinal/running-spec.ts';
-import { withRunningSpec } from '../../../core/api/ordinal/stopped-objects.ts';
-import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 
 type Objects = readonly KubernetesObject[];
 

@@ -1,14 +1,14 @@
 // The arguments with which printed commands name the user's application, its values and its
 // cluster.
 import { statSync } from 'node:fs';
-import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
-import { UNKNOWN_REVISION } from '../report/report.ts';
 import { commandOf, type Command } from '../../../core/base/pure/command.ts';
 import {
   commandWriter,
   clusterArguments,
   type WriterOptions,
 } from '../../../core/shell/command-writer.ts';
+import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
+import { UNKNOWN_REVISION } from '../report/report.ts';
 import { lacksDependencies } from './chart-dependencies.ts';
 import { isLocalChart, remoteName } from './locate-chart.ts';
 import { previousValuesOf, type ApplicationFlags, type ValueFlags } from './resolve-sources.ts';

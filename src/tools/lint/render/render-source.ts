@@ -4,10 +4,10 @@ import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import { isJsonObject, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { otherResources } from '../../../core/api/other-resources.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
-import { redact } from '../../catalog/plan/hide-secrets.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
-import { definedKindOf } from '../plan/object-names.ts';
 import type { ToolOutcome } from '../../../core/shell/run-tool.ts';
+import { redact } from '../../catalog/plan/hide-secrets.ts';
+import { definedKindOf } from '../plan/object-names.ts';
 import {
   buildError,
   inputError,

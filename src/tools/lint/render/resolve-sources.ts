@@ -6,8 +6,8 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
-import { readManifestFiles, type ManifestFile } from '../../../core/user-files/read-manifests.ts';
 import { runTool } from '../../../core/shell/run-tool.ts';
+import { readManifestFiles, type ManifestFile } from '../../../core/user-files/read-manifests.ts';
 import {
   inputError,
   notInstalled,

@@ -1,7 +1,7 @@
 // Finds the passwords, tokens and keys among the values of a chart, so that reports can hide them.
+import { readUserFile, readYamlMapping } from '../../../core/user-files/user-file.ts';
 import { canBeHidden, secretsInValues } from '../../catalog/plan/hide-secrets.ts';
 import type { ApplicationSource } from './application-source.ts';
-import { readUserFile, readYamlMapping } from '../../../core/user-files/user-file.ts';
 import { isUrl, valuesFile } from './values-files.ts';
 
 /**

@@ -3,12 +3,12 @@ import { existsSync, mkdtempSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
 import { readUpTo } from '../../../core/base/read-up-to.ts';
-import { inputError } from './application-source.ts';
 import {
   readUserFile,
   readYamlMapping,
   type UserFile,
 } from '../../../core/user-files/user-file.ts';
+import { inputError } from './application-source.ts';
 
 /** Values with embedded dashboards or certificates reach a few MiB. */
 const VALUES_MIB_MAX = 16;

@@ -1,11 +1,12 @@
 // Makes a report of findings, with commands for the user's shell, application and cluster.
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import { RECENT_HELM, canRollBackKeptObjects } from '../plan/effect/helm-versions.ts';
 import type { Command, Finding, Step } from '../plan/finding.ts';
 import { kindAndNameOf, listText } from '../plan/object-names.ts';
 import { withoutSecrets } from '../plan/without-secrets.ts';
 import type { LintReport, WrittenFinding, WrittenStep } from '../report/report.ts';
-import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
+import { fieldFinder } from './finding-places.ts';
 import type { LintResult } from './lint-sources.ts';
 import {
   hasUnprintedValues,
@@ -21,7 +22,6 @@ import {
 } from './printed-helm.ts';
 import { settingsInSecrets } from './report-secrets.ts';
 import { allSettings, previousValuesOf } from './resolve-sources.ts';
-import { fieldFinder } from './finding-places.ts';
 
 export function writeFindings(result: LintResult, given: PrintedCommandFlags): LintReport {
   const { change, examined } = result;

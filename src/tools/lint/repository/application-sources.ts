@@ -1,15 +1,17 @@
 // One application of a repository and its previous version, as `ordinal check` installs them.
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { identityOf, listText } from '../plan/object-names.ts';
-import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
+import type { ControllerName } from '../plan/repository/rendered-application.ts';
 import { inputError, type ApplicationSource } from '../render/application-source.ts';
 import { renderSource } from '../render/render-source.ts';
 import type { ApplicationSources } from '../render/resolve-sources.ts';
-import type { ControllerName } from '../plan/repository/rendered-application.ts';
 import { isRelease } from './application.ts';
 import { renderDescendants } from './deployment.ts';
+import { findAffected } from './find-affected.ts';
+import { groupOf } from './manifest-index.ts';
 import {
   ancestorsOf,
   nodesOf,
@@ -17,8 +19,6 @@ import {
   type ApplicationTree,
   type ApplicationNode,
 } from './node.ts';
-import { findAffected } from './find-affected.ts';
-import { groupOf } from './manifest-index.ts';
 import { pairApplications, SIDES, sidesOf, type ApplicationNodePair } from './pair-applications.ts';
 import type { Repository } from './read-repository.ts';
 import { displayName } from './render-revisions.ts';

@@ -4,6 +4,8 @@ import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { OPTIONS_FILES } from '../render/options-file-names.ts';
 import { renderDescendants } from './deployment.ts';
+import { jsonValueAt, jsonText, textAt } from './fields.ts';
+import { isWithin } from './git/file-tree.ts';
 import {
   ancestorsOf,
   hasFailed,
@@ -12,8 +14,6 @@ import {
   type ApplicationNode,
   type ApplicationRoot,
 } from './node.ts';
-import { jsonValueAt, jsonText, textAt } from './fields.ts';
-import { isWithin } from './git/file-tree.ts';
 import {
   pairApplications,
   SIDES,

@@ -9,10 +9,10 @@ import {
   declarationsIn,
   renderDescendants,
 } from './deployment.ts';
-import type { ApplicationTree, ApplicationRoot } from './node.ts';
 import { once } from './fields.ts';
 import { depthOf, pathFrom } from './git/file-tree.ts';
 import { objectsIn } from './manifest-index.ts';
+import type { ApplicationTree, ApplicationRoot } from './node.ts';
 import { isKustomizationFile } from './render/kustomization-file.ts';
 import type { Revision } from './revision.ts';
 import { declaresByTemplates, sourcesIn } from './sources/declarations.ts';

@@ -2,8 +2,8 @@
 // the user's folder.
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join, parse, relative, sep } from 'node:path';
-import { inputError, type ProcessContextWithFolder } from '../render/application-source.ts';
 import { decodeUserFile } from '../../../core/user-files/user-file.ts';
+import { inputError, type ProcessContextWithFolder } from '../render/application-source.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
 import { tryGitOutput } from './git/run-git.ts';
 import { readKustomization } from './render/kustomization-file.ts';

@@ -1,8 +1,8 @@
 // Pairs the applications of two revisions. If two roots have applications of the same name, they
 // must be for different clusters, and those clusters are named after the roots' folders.
 import { posix } from 'node:path';
-import type { ApplicationTree, ApplicationNode, ApplicationRoot } from './node.ts';
 import { cached } from './fields.ts';
+import type { ApplicationTree, ApplicationNode, ApplicationRoot } from './node.ts';
 
 export interface ApplicationTrees {
   readonly previous?: ApplicationTree | undefined;

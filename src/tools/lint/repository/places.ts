@@ -2,9 +2,9 @@
 import { posix } from 'node:path';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { SourceLocation, SourceFile } from '../plan/repository/rendered-application.ts';
-import type { ApplicationNode } from './node.ts';
 import { mappingAt, mappingsAt, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
+import type { ApplicationNode } from './node.ts';
 import type { Revision } from './revision.ts';
 
 /**

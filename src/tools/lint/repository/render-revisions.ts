@@ -4,11 +4,11 @@ import type {
   RenderedApplication,
   ApplicationsByRevision,
 } from '../plan/repository/rendered-application.ts';
-import { missingApplicationCause } from './missing-application-cause.ts';
 import { inParallel } from './deployment.ts';
 import { mappingsAt, orElse, textAt } from './fields.ts';
 import { submoduleChangeText } from './gaps.ts';
 import { isWithin, pathFrom } from './git/file-tree.ts';
+import { missingApplicationCause } from './missing-application-cause.ts';
 import { ancestorsOf, nodesOf, type ApplicationNode } from './node.ts';
 import {
   SIDES,

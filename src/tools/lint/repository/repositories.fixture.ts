@@ -6,8 +6,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { vi, type TestContext } from 'vitest';
-import { lintApplications } from '../lint-applications.ts';
 import { skipWithout } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
+import { lintApplications } from '../lint-applications.ts';
 import { createChartFixture } from '../render/charts.fixture.ts';
 import { readRepository, renderRepository, type RepositoryOptions } from './read-repository.ts';
 

@@ -1,12 +1,12 @@
 // What all renders of one run share: the user's permissions, a temporary folder, and results.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
+import { cacheDirectory } from '../../../cluster/host/directory/cache-directory.ts';
 import {
   inputError,
   type Capabilities,
   type ProcessContextWithFolder,
 } from '../render/application-source.ts';
-import { cacheDirectory } from '../../../cluster/host/directory/cache-directory.ts';
 import { cached, digestOf } from './fields.ts';
 
 export interface RenderPermissions {

@@ -2,18 +2,18 @@
 // pods of both clusters.
 import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { requiredReadyCount } from '../../../core/api/policy/required-ready-count.ts';
-import { budgetSelectsLabels } from '../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   isOfflineMember,
   membersOf,
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
-import { podNameOf } from '../../../core/api/ordinal/members.ts';
+import { requiredReadyCount } from '../../../core/api/policy/required-ready-count.ts';
+import { budgetSelectsLabels } from '../../../core/workload/plan/budgets.ts';
+import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
 
 /** The name of the PodDisruptionBudget with which a move blocks drains in both clusters. */
 export const drainBudgetNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;

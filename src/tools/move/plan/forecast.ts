@@ -4,17 +4,17 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
-import { parseTime } from '../../../core/base/pure/time.ts';
-import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { effectiveSizeOf } from './new-objects.ts';
-import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
-import type { SideView } from './view.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   claimNamesOf,
   isOfflineMember,
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
-import { podNameOf } from '../../../core/api/ordinal/members.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { parsedSelector } from '../../../core/workload/plan/selector.ts';
+import { effectiveSizeOf } from './new-objects.ts';
+import type { SideView } from './view.ts';
 
 export interface MemberForecast {
   readonly pod: string;

@@ -2,8 +2,8 @@
 // bug, and is not taken.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { otherSide } from '../../../core/api/ordinal/move-record.ts';
 import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
+import { otherSide } from '../../../core/api/ordinal/move-record.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
 import type { SideView, MoveStep, MoveView } from './view.ts';
 

@@ -3,8 +3,13 @@
 // those that have another owner, so they are also owned by their namespace until the move ends.
 import type { OwnerReference, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { claimNamesOf, membersOnSide, membersOf } from '../../../core/api/ordinal/move-record.ts';
-import type { MoveRecord, MoveSide } from '../../../core/api/ordinal/move-record.ts';
+import {
+  claimNamesOf,
+  membersOf,
+  membersOnSide,
+  type MoveRecord,
+  type MoveSide,
+} from '../../../core/api/ordinal/move-record.ts';
 import type { SideView, MoveView } from './view.ts';
 
 export const isNamespace = ({ apiVersion, kind }: OwnerReference) =>

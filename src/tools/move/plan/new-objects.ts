@@ -6,13 +6,7 @@ import type {
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { memberClaims } from '../../../core/api/ordinal/overrides.ts';
-import {
-  UNEXAMINED,
-  isUnexamined,
-  type LossReason,
-} from '../../../core/volume-guard/plan/reason.ts';
-import { drainBudgetNameOf } from './budgets.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   COPY_OF_ANNOTATION,
   OVERRIDDEN_FIELDS,
@@ -21,7 +15,13 @@ import {
   placeholderReferenceTo,
   annotationOf,
 } from '../../../core/api/ordinal/move-record.ts';
-import { podNameOf } from '../../../core/api/ordinal/members.ts';
+import { memberClaims } from '../../../core/api/ordinal/overrides.ts';
+import {
+  UNEXAMINED,
+  isUnexamined,
+  type LossReason,
+} from '../../../core/volume-guard/plan/reason.ts';
+import { drainBudgetNameOf } from './budgets.ts';
 import { specForRunning } from './shape.ts';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;

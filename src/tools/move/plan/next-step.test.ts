@@ -1,16 +1,16 @@
 // The rules that the simulation of moves seldom or never meets.
 import { expect, test } from 'vitest';
 import type { Node, Pod } from '../../../core/api/generated/types.ts';
-import { nextMoveStep } from './next-step.ts';
-import type { CopyProgress, SideView, MoveView } from './view.ts';
 import {
   runningOnSide,
   type MoveRecord,
   type MoveSide,
 } from '../../../core/api/ordinal/move-record.ts';
-import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
+import { nextMoveStep } from './next-step.ts';
 import { specForRunning } from './shape.ts';
 import { specHashesOf } from './updates.ts';
+import type { CopyProgress, SideView, MoveView } from './view.ts';
+import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 
 /** Three members; both clusters are as the record asks. */
 function viewOf(

@@ -2,12 +2,25 @@
 // and `away` the target. The record says which side has each member's data, and both sets follow
 // it. A member is stopped, its pod disappears, its last changes are copied, and then one write of
 // the record assigns it to the other side. Until that write, it can restart where it was.
-import { isStoppedOrStarting } from '../../../core/api/ordinal/any-set.ts';
 import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
 import { isObserved, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
-import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
+import {
+  isStoppedOrStarting,
+  type AnySet,
+  type SetHook,
+} from '../../../core/api/ordinal/any-set.ts';
+import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
+import {
+  claimNamesOf,
+  isOfflineMember,
+  membersOf,
+  membersOnSide,
+  otherSide,
+  runningOnSide,
+  type MoveSide,
+} from '../../../core/api/ordinal/move-record.ts';
 import { parseRanges, rangeContaining } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
@@ -15,15 +28,6 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 import { budgetsFor, budgetCountsFor, drainBudgetNameOf } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
-import {
-  claimNamesOf,
-  isOfflineMember,
-  membersOnSide,
-  membersOf,
-  otherSide,
-} from '../../../core/api/ordinal/move-record.ts';
-import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
-import { runningOnSide, type MoveSide } from '../../../core/api/ordinal/move-record.ts';
 import { assertStepKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
 import { hasOverriddenFields, specForRunning } from './shape.ts';

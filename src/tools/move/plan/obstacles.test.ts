@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { claimFor, emptyTargetSet } from './new-objects.ts';
-import type { SideView } from './view.ts';
+import { COPY_OF_ANNOTATION } from '../../../core/api/ordinal/move-record.ts';
 import { concernsOf } from './concerns.ts';
+import { claimFor, emptyTargetSet } from './new-objects.ts';
 import { obstaclesOf, moveWarningsOf } from './obstacles.ts';
 import type { MoveSettings, PreMoveState } from './pre-move-state.ts';
-import { COPY_OF_ANNOTATION } from '../../../core/api/ordinal/move-record.ts';
+import type { SideView } from './view.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 
 type Changes = Partial<Omit<PreMoveState, 'source' | 'target'>> & {

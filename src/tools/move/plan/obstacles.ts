@@ -8,28 +8,26 @@ import {
   isStoppedOrStarting,
   type AnySet,
 } from '../../../core/api/ordinal/any-set.ts';
-import { budgetCountsFor } from './budgets.ts';
+import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
+import {
+  annotationOf,
+  claimNamesOf,
+  COPY_OF_ANNOTATION,
+  hasMovedGate,
+  isOutdatedPlaceholder,
+  membersOf,
+  overriddenFieldsOf,
+  PLACEHOLDER_FOR_ANNOTATION,
+} from '../../../core/api/ordinal/move-record.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
+import { budgetCountsFor } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
 import { separationObstacle } from './concerns.ts';
 import { operatedMoveAdvice } from './operated-recipe.ts';
 import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
 import type { SideView } from './view.ts';
-import {
-  annotationOf,
-  claimNamesOf,
-  COPY_OF_ANNOTATION,
-  overriddenFieldsOf,
-  hasMovedGate,
-} from '../../../core/api/ordinal/move-record.ts';
-import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
-import {
-  isOutdatedPlaceholder,
-  membersOf,
-  PLACEHOLDER_FOR_ANNOTATION,
-} from '../../../core/api/ordinal/move-record.ts';
-import { quotedCommand } from '../../../core/base/pure/command.ts';
-import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 
 export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
   annotationOf(claim, COPY_OF_ANNOTATION) === uidOf(set);

@@ -4,8 +4,8 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { MOVED_GATE, hasMovedGate } from '../../../core/api/ordinal/move-record.ts';
 import { podNameOf } from '../../../core/api/ordinal/members.ts';
+import { MOVED_GATE, hasMovedGate } from '../../../core/api/ordinal/move-record.ts';
 import { memberOf } from '../../../core/volume-copy/plan/member.ts';
 
 const PLACEHOLDER = 'ordinal.dev/placeholder';

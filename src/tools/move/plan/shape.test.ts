@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { Json } from '../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { overriddenFieldsOf } from '../../../core/api/ordinal/move-record.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
+import { overriddenFieldsOf } from '../../../core/api/ordinal/move-record.ts';
 import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './shape.ts';
 import { setWith } from './views.fixture.ts';
 

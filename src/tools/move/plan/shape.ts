@@ -3,13 +3,13 @@
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { formatOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import {
   OVERRIDDEN_FIELDS,
   overriddenFieldsOf,
   membersOf,
   type OverriddenFields,
 } from '../../../core/api/ordinal/move-record.ts';
+import { formatOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
 
 /** PVCs are always retained, because they may have the only copy of the data. */
 const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };

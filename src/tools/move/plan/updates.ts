@@ -5,11 +5,12 @@ import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { isJsonObject, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
-  OVERRIDDEN_FIELDS,
   membersOnSide,
+  OVERRIDDEN_FIELDS,
   runningOnSide,
+  type MoveSide,
+  type SpecHashes,
 } from '../../../core/api/ordinal/move-record.ts';
-import type { MoveSide, SpecHashes } from '../../../core/api/ordinal/move-record.ts';
 import type { SideView, MoveStep, MoveView } from './view.ts';
 
 /** The spec fields that decide which program runs on a volume. */

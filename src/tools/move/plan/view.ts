@@ -1,6 +1,10 @@
 // What a move sees of both clusters, and the steps that it can take.
-import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
-import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
+import type {
+  Node,
+  PersistentVolumeClaim,
+  Pod,
+  PodDisruptionBudget,
+} from '../../../core/api/generated/types.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import type {
   OverriddenFields,

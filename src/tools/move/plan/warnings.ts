@@ -1,8 +1,12 @@
 // What a move cannot repair, and has to tell the user.
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { claimNamesOf, membersOnSide, otherSide } from '../../../core/api/ordinal/move-record.ts';
-import { type MoveSide } from '../../../core/api/ordinal/move-record.ts';
 import { podNameOf } from '../../../core/api/ordinal/members.ts';
+import {
+  claimNamesOf,
+  membersOnSide,
+  otherSide,
+  type MoveSide,
+} from '../../../core/api/ordinal/move-record.ts';
 import type { Transfer, MoveView } from './view.ts';
 
 /**

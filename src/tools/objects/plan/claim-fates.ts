@@ -1,5 +1,6 @@
 // Decides which PVCs a deletion takes with it, and which it leaves behind.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import {
   isTerminating,
   nameOf,
@@ -8,10 +9,9 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
+import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { definedKindOf, groupKindOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
-import { isBuiltIn } from '../../../core/api/meta/built-in.ts';
 import { holdersOf, type ClaimWithVolume, type FindObject } from '../../owners/plan/deleters.ts';
 
 export interface KnownClaim extends Omit<ClaimWithVolume, 'persistent'> {

@@ -7,8 +7,8 @@ import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantit
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { Command } from '../../../core/base/pure/command.ts';
 import { emptyDirWarning } from './replaced-empty-dirs.ts';
-import { expansionObstacle, type KnownStorage } from './storage.ts';
 import { resizedClaims } from './resized-claims.ts';
+import { expansionObstacle, type KnownStorage } from './storage.ts';
 
 interface Step {
   readonly how: string;

@@ -9,12 +9,12 @@ import type {
 import { HELM_RELEASE_NAME, HELM_RELEASE_NAMESPACE } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { originMark, originOnVolume } from '../../../core/api/ordinal/data-origin.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import {
   emptinessIfUnbound,
   type LossReason,
   reclaimedBy,
 } from '../../../core/volume-guard/plan/reason.ts';
-import { quotedCommand } from '../../../core/base/pure/command.ts';
 
 export interface ReassignRequest {
   readonly namespace: string;

@@ -2,8 +2,17 @@
 // an argument or an implementation, so that neither a wider nor a narrower type compiles.
 // Never edit it to follow a change: if it stops compiling, so do the programs of users.
 import * as ordinal from 'ordinalset';
-import { configMaps, field, ordinalSets, pods, statefulSets } from 'ordinalset/api';
-import type { KubernetesObject, OrdinalSet, Pod, StatefulSet } from 'ordinalset/api';
+import {
+  configMaps,
+  field,
+  ordinalSets,
+  pods,
+  statefulSets,
+  type KubernetesObject,
+  type OrdinalSet,
+  type Pod,
+  type StatefulSet,
+} from 'ordinalset/api';
 import { runOperator } from 'ordinalset/program';
 import * as testing from 'ordinalset/testing';
 

@@ -3,22 +3,20 @@
 import {
   compileInAdmission,
   variableType,
+  type ExpressionEnvironment,
 } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
-import type { ExpressionEnvironment } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
+import type { CelType } from '../../../../core/api/cel/language/types.ts';
 import type {
   MatchCondition,
   MutatingAdmissionPolicySpec,
   MutatingWebhook,
   ValidatingAdmissionPolicySpec,
 } from '../../../../core/api/generated/types.ts';
-import { fieldPath, invalidValue } from '../../../../core/api/meta/field-errors.ts';
-import type { FieldPath } from '../../../../core/api/meta/field-errors.ts';
+import { fieldPath, invalidValue, type FieldPath } from '../../../../core/api/meta/field-errors.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { invalid } from '../../../../core/api/meta/status-error.ts';
-import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
+import { invalid, type StatusCause } from '../../../../core/api/meta/status-error.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
-import type { CelType } from '../../../../core/api/cel/language/types.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
 import { thenMaybeAsync } from '../maybe-async.ts';
 

@@ -5,8 +5,8 @@ import type {
   MutatingAdmissionPolicyBinding,
   Mutation,
 } from '../../../../core/api/generated/types.ts';
-import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { mergeTyped } from '../../../../core/api/meta/apply/merge.ts';
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { applyIfTestsPass } from '../../../../core/api/meta/patch/json-patch.ts';
 import { forbidden, StatusError } from '../../../../core/api/meta/status-error.ts';
@@ -18,13 +18,17 @@ import {
   ExpressionError,
   jsonOfCel,
   whenExpressionsLoad,
+  type ExpressionScope,
 } from '../expressions.ts';
-import type { ExpressionScope } from '../expressions.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
-import { replaceRequestObject } from '../replace-object.ts';
 import { thenMaybeAsync } from '../maybe-async.ts';
-import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
-import type { PolicyMatch } from './policy-bindings.ts';
+import { replaceRequestObject } from '../replace-object.ts';
+import {
+  meetsPolicyConditions,
+  policyMatchesOf,
+  scopeOfPolicyMatch,
+  type PolicyMatch,
+} from './policy-bindings.ts';
 
 type MutatingMeeting = PolicyMatch<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>;
 

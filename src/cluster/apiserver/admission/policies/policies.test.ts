@@ -1,7 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { UserInfo } from '../../api-request.ts';
-import { createTestApi } from '../../testing/test-api.ts';
-import type { TestApi } from '../../testing/test-api.ts';
+import { createTestApi, type TestApi } from '../../testing/test-api.ts';
 
 const GROUP = '/apis/admissionregistration.k8s.io/v1';
 const MAPS = '/api/v1/namespaces/default/configmaps';

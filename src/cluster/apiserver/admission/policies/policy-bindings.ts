@@ -12,11 +12,14 @@ import type { ResourceDefinition } from '../../../../core/api/resource-definitio
 import { collectionPrefix } from '../../registry/object-keys.ts';
 import { listObjects } from '../../registry/object-store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import { ExpressionError, expressionScopeOf, withPolicyVariables } from '../expressions.ts';
-import type { ExpressionScope } from '../expressions.ts';
+import {
+  ExpressionError,
+  expressionScopeOf,
+  withPolicyVariables,
+  type ExpressionScope,
+} from '../expressions.ts';
 import { evaluateMatchConditions } from '../match-conditions.ts';
-import { convertMatchedRequest, matchRequest } from '../match-request.ts';
-import type { MatchedRequest } from '../match-request.ts';
+import { convertMatchedRequest, matchRequest, type MatchedRequest } from '../match-request.ts';
 import { thenMaybeAsync } from '../maybe-async.ts';
 import {
   convertParams,

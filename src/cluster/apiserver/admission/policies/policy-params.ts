@@ -2,14 +2,13 @@
 import type { ParamKind, ParamRef } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
-import { isCustom } from '../../../../core/api/resource-definition.ts';
+import { isCustom, type ResourceDefinition } from '../../../../core/api/resource-definition.ts';
+import type { Store } from '../../../storage/store.ts';
 import { getObject, listObjects } from '../../registry/object-store.ts';
 import { builtinTable } from '../../registry/resource-table.ts';
-import type { Store } from '../../../storage/store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import { convertCustomObject } from '../object-forms.ts';
 import { thenMaybeAsync } from '../maybe-async.ts';
+import { convertCustomObject } from '../object-forms.ts';
 
 /** A policy or a binding is misconfigured. The message has upstream's wording. */
 export class PolicyConfigurationError extends Error {

@@ -15,12 +15,16 @@ import {
   ExpressionError,
   OutOfBudgetError,
   whenExpressionsLoad,
+  type ExpressionScope,
 } from '../expressions.ts';
-import type { ExpressionScope } from '../expressions.ts';
 import { isExemptFromAdmission, matchRequest } from '../match-request.ts';
 import { allMaybeAsync, thenMaybeAsync } from '../maybe-async.ts';
-import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
-import type { PolicyMatch } from './policy-bindings.ts';
+import {
+  meetsPolicyConditions,
+  policyMatchesOf,
+  scopeOfPolicyMatch,
+  type PolicyMatch,
+} from './policy-bindings.ts';
 
 type ValidatingMeeting = PolicyMatch<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>;
 

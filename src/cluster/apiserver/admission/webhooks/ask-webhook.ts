@@ -4,8 +4,12 @@ import { badRequest, internalError, StatusError } from '../../../../core/api/met
 import { errorMessage } from '../../../../core/base/errors.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import type { WebhookInvocation } from './invocation.ts';
-import { parseWebhookResponse, buildAdmissionReview, reviewVersionOf } from './review.ts';
-import type { WebhookResponse } from './review.ts';
+import {
+  buildAdmissionReview,
+  parseWebhookResponse,
+  reviewVersionOf,
+  type WebhookResponse,
+} from './review.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
 const WITHOUT_SIDE_EFFECTS: readonly string[] = ['None', 'NoneOnDryRun'];

@@ -3,15 +3,19 @@
 import type {
   MutatingWebhook,
   MutatingWebhookConfiguration,
+  ValidatingWebhookConfiguration,
 } from '../../../../core/api/generated/types.ts';
-import type { ValidatingWebhookConfiguration } from '../../../../core/api/generated/types.ts';
 import { mutatingWebhooks, validatingWebhooks } from '../../../../core/api/other-resources.ts';
 import type { Store } from '../../../storage/store.ts';
 import { listObjects } from '../../registry/object-store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { requestMeetsMatchConditions } from '../match-conditions.ts';
-import { convertMatchedRequest, matchRequest } from '../match-request.ts';
-import type { ConvertedRequest, MatchedRequest } from '../match-request.ts';
+import {
+  convertMatchedRequest,
+  matchRequest,
+  type ConvertedRequest,
+  type MatchedRequest,
+} from '../match-request.ts';
 
 /** A webhook of either kind; validating ones have no reinvocation policy. */
 export interface ConfiguredHook {

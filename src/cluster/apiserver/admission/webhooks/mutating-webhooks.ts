@@ -1,23 +1,24 @@
 // Calls mutating webhooks in order. If they change the object, the built-in steps run again, and so
 // do the webhooks that ask for reinvocation.
 import { parseExact } from '../../../../core/api/meta/exact-json.ts';
-import { internalError, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
-import { applyJsonPatch } from '../../../../core/api/meta/patch/json-patch.ts';
 import type { Json } from '../../../../core/api/meta/object.ts';
+import { applyJsonPatch } from '../../../../core/api/meta/patch/json-patch.ts';
+import { internalError, StatusError } from '../../../../core/api/meta/status-error.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
-import { replaceRequestObject } from '../replace-object.ts';
 import { thenMaybeAsync } from '../maybe-async.ts';
+import { replaceRequestObject } from '../replace-object.ts';
 import { askWebhook } from './ask-webhook.ts';
 import {
-  haveMatchConditions,
   configuredWebhooks,
-  prepareWebhookInvocation,
+  haveMatchConditions,
   matchHook,
+  prepareWebhookInvocation,
+  type ConfiguredHook,
+  type WebhookInvocation,
 } from './invocation.ts';
-import type { ConfiguredHook, WebhookInvocation } from './invocation.ts';
 
 /** Tracks, by index, the webhooks to reinvoke. */
 interface Reinvocation {

@@ -1,8 +1,13 @@
 // Builds AdmissionReviews (admission.k8s.io/v1 and v1beta1), and validates the responses.
 import type { Status } from '../../../../core/api/generated/types.ts';
 import { goQuote } from '../../../../core/api/meta/go-quote.ts';
-import { isJsonObject, stringItems, stringOrEmpty } from '../../../../core/api/meta/object.ts';
-import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  isJsonObject,
+  stringItems,
+  stringOrEmpty,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import type { ConvertedRequest, MatchedRequest } from '../match-request.ts';

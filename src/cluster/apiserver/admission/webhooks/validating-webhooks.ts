@@ -5,12 +5,12 @@ import { isExemptFromAdmission } from '../match-request.ts';
 import { thenMaybeAsync } from '../maybe-async.ts';
 import { askWebhook } from './ask-webhook.ts';
 import {
-  haveMatchConditions,
   configuredWebhooks,
-  prepareWebhookInvocation,
+  haveMatchConditions,
   matchHook,
+  prepareWebhookInvocation,
+  type ConfiguredHook,
 } from './invocation.ts';
-import type { ConfiguredHook } from './invocation.ts';
 
 /** Throws the first rejection in webhook order. Returns a promise if a webhook is called. */
 export function validateByWebhooks(request: AdmissionRequest): void | Promise<void> {

@@ -2,10 +2,13 @@ import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ConfigMap, Pod } from '../../../../core/api/generated/types.ts';
 import type { NodeConnection } from '../../../../core/base/node-connection.ts';
-import { createTestApi } from '../../testing/test-api.ts';
-import type { TestApi } from '../../testing/test-api.ts';
-import { allowWithPatch, startWebhookServer } from '../../testing/webhook-server.ts';
-import type { WebhookReply, WebhookServer } from '../../testing/webhook-server.ts';
+import { createTestApi, type TestApi } from '../../testing/test-api.ts';
+import {
+  allowWithPatch,
+  startWebhookServer,
+  type WebhookReply,
+  type WebhookServer,
+} from '../../testing/webhook-server.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const GROUP = '/apis/admissionregistration.k8s.io/v1';

@@ -1,7 +1,7 @@
 // metrics.k8s.io, with fake kubelets.
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { NodeMetrics, PodMetrics } from '../../../../core/api/metrics/metrics-resources.ts';
 import { statusError } from '../../../../core/api/meta/status-error.ts';
+import type { NodeMetrics, PodMetrics } from '../../../../core/api/metrics/metrics-resources.ts';
 import type { NodeConnection, NodeUsage } from '../../../../core/base/node-connection.ts';
 import { createTestApi, type TestApi } from '../../testing/test-api.ts';
 

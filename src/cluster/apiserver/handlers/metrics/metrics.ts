@@ -2,14 +2,6 @@
 // pods that are not running have no metrics, as with metrics-server.
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { goDurationText } from '../../../../core/api/meta/go-duration.ts';
-import {
-  nodeMetrics,
-  podMetrics,
-  type NodeMetrics,
-  type PodMetrics,
-  type ResourceUsage,
-} from '../../../../core/api/metrics/metrics-resources.ts';
-import { rulesFor } from '../../served-kinds.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import {
   canonicalQuantity,
@@ -17,15 +9,23 @@ import {
   wholeQuantity,
 } from '../../../../core/api/meta/quantity.ts';
 import { notFound } from '../../../../core/api/meta/status-error.ts';
+import {
+  nodeMetrics,
+  podMetrics,
+  type NodeMetrics,
+  type PodMetrics,
+  type ResourceUsage,
+} from '../../../../core/api/metrics/metrics-resources.ts';
 import { groupVersion, type ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { nodes, pods } from '../../../../core/api/resources.ts';
+import type { NodeUsage, Usage } from '../../../../core/base/node-connection.ts';
 import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { asSynthesizedObject, type ApiRequest, type ApiResponse } from '../../api-request.ts';
-import type { NodeUsage, Usage } from '../../../../core/base/node-connection.ts';
 import { collectionPrefix } from '../../registry/object-keys.ts';
 import { storedObjectOf } from '../../registry/stored-view.ts';
 import { methodNotAllowed, resourceNotServed, type RequestInfo } from '../../request-info.ts';
+import { rulesFor } from '../../served-kinds.ts';
 import type { HandlerContext } from '../handler-context.ts';
 import { parseListOptions } from '../list-options.ts';
 import { parseSelection } from '../selection.ts';

@@ -1,5 +1,11 @@
 // Questions about who may do what: SelfSubjectAccessReview, SubjectAccessReview,
 // LocalSubjectAccessReview (API-1106).
+import {
+  validateAccessReview,
+  validateLocalAccessReview,
+  validateSelfAccessReview,
+} from '../../../../core/api/authorization/access-review-validation.ts';
+import { ignoredSelectors } from '../../../../core/api/authorization/ignored-selectors.ts';
 import type {
   FieldSelectorRequirement,
   LocalSubjectAccessReview,
@@ -8,12 +14,6 @@ import type {
   SubjectAccessReviewSpec,
   SubjectAccessReviewStatus,
 } from '../../../../core/api/generated/types.ts';
-import {
-  validateAccessReview,
-  validateLocalAccessReview,
-  validateSelfAccessReview,
-} from '../../../../core/api/authorization/access-review-validation.ts';
-import { ignoredSelectors } from '../../../../core/api/authorization/ignored-selectors.ts';
 import type { UserInfo } from '../../api-request.ts';
 import type { Attributes } from '../../authorization/attributes.ts';
 import type { Handler, HandlerContext } from '../handler-context.ts';

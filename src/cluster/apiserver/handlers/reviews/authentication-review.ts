@@ -1,6 +1,6 @@
 // SelfSubjectReview (`kubectl auth whoami`) and TokenReview (API-1106).
-import type { SelfSubjectReview, TokenReview } from '../../../../core/api/generated/types.ts';
 import { isBlank } from '../../../../core/api/core/field-rules.ts';
+import type { SelfSubjectReview, TokenReview } from '../../../../core/api/generated/types.ts';
 import { badRequest } from '../../../../core/api/meta/status-error.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { UserInfo } from '../../api-request.ts';

@@ -1,13 +1,13 @@
 // The common handling of reviews, which are decoded and answered but not stored (API-1106).
 import type { Causes } from '../../../../core/api/core/field-rules.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { firstCauses } from '../../../../core/api/meta/field-errors.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { invalid } from '../../../../core/api/meta/status-error.ts';
 import { asSynthesizedObject, type ObjectResponse } from '../../api-request.ts';
 import { methodNotAllowed } from '../../request-info.ts';
 import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';
-import { objectResponse } from '../get.ts';
 import { trackFields } from '../field-tracking.ts';
+import { objectResponse } from '../get.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';

@@ -5,9 +5,9 @@ import type {
   SubjectAccessReview,
   TokenReview,
 } from '../../../../core/api/generated/types.ts';
+import { seededRandom } from '../../../../core/base/random.ts';
 import type { UserInfo } from '../../api-request.ts';
 import { bootstrapPolicy } from '../../authorization/bootstrap-policy.ts';
-import { seededRandom } from '../../../../core/base/random.ts';
 import { createTestApi, type TestApi } from '../../testing/test-api.ts';
 
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';

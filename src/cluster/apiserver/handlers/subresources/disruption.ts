@@ -1,14 +1,16 @@
 // Takes one disruption from a PodDisruptionBudget, or refuses the eviction (SS-965).
 import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
-import { setCondition } from '../../../../core/api/meta/conditions.ts';
-import { forbidden, statusError } from '../../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../../core/api/meta/status-error.ts';
-import { podDisruptionBudgets } from '../../../../core/api/resources.ts';
 import { managedFieldsAfterUpdate } from '../../../../core/api/meta/apply/field-manager.ts';
-import { fieldManagement, setManagedFields } from '../field-tracking.ts';
+import { setCondition } from '../../../../core/api/meta/conditions.ts';
+import {
+  forbidden,
+  statusError,
+  type StatusError,
+} from '../../../../core/api/meta/status-error.ts';
+import { podDisruptionBudgets } from '../../../../core/api/resources.ts';
 import { changeObject } from '../../registry/object-store.ts';
-import { ruleContextAt } from '../handler-context.ts';
-import type { HandlerContext } from '../handler-context.ts';
+import { fieldManagement, setManagedFields } from '../field-tracking.ts';
+import { ruleContextAt, type HandlerContext } from '../handler-context.ts';
 
 /**
  * The limit of unconfirmed evictions in a PDB's status. Beyond it, evictions are refused, because

@@ -1,16 +1,16 @@
 // `pods/<name>/ephemeralcontainers`: debug containers may be added, never changed or removed
 // (API-705).
-import type { EphemeralContainer, Pod } from '../../../../core/api/generated/types.ts';
 import { validateMetadataAndSpec } from '../../../../core/api/core/pod/pod-validation.ts';
 import { specDiff } from '../../../../core/api/core/spec-diff.ts';
+import type { EphemeralContainer, Pod } from '../../../../core/api/generated/types.ts';
 import { fieldPath, forbidden } from '../../../../core/api/meta/field-errors.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { patchWithStrategy } from '../patch.ts';
-import { putWithStrategy } from '../update.ts';
 import type { UpdateStrategy } from '../update-object.ts';
+import { putWithStrategy } from '../update.ts';
 import { bumpGenerationIfChanged, resetPodToOld } from './reset-pod.ts';
 
 export function handleEphemeralUpdate(

@@ -9,19 +9,25 @@ import type {
 import { isConditionTrue, setCondition } from '../../../../core/api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { badRequest, isConflict, statusError } from '../../../../core/api/meta/status-error.ts';
-import type { StatusError } from '../../../../core/api/meta/status-error.ts';
+import {
+  badRequest,
+  isConflict,
+  statusError,
+  type StatusError,
+} from '../../../../core/api/meta/status-error.ts';
 import { podDisruptionBudgets } from '../../../../core/api/resources.ts';
 import { admitSubresource } from '../../admission/admit-subresource.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { changeObject, listObjects, requireObject } from '../../registry/object-store.ts';
 import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';
 import { deleteObject } from '../delete-object.ts';
-import { checkDeletePreconditions, parseDeleteOptions } from '../delete-options.ts';
-import type { DeleteOptions } from '../delete-options.ts';
+import {
+  checkDeletePreconditions,
+  parseDeleteOptions,
+  type DeleteOptions,
+} from '../delete-options.ts';
 import { targetOf } from '../get.ts';
-import { ruleContextAt } from '../handler-context.ts';
-import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
+import { ruleContextAt, type HandlerContext, type ResourceRequest } from '../handler-context.ts';
 import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';
 import { consumeDisruptionBudget, tooManyRequests } from './disruption.ts';

@@ -4,8 +4,8 @@ import type { Namespace } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { putWithStrategy } from '../update.ts';
 import type { UpdateStrategy } from '../update-object.ts';
+import { putWithStrategy } from '../update.ts';
 
 /** PUT: takes spec.finalizers from the body; everything else follows the rules of an update. */
 export function handleFinalize(

@@ -1,11 +1,10 @@
 // The log of a container (API-720 … API-722), read from the pod's kubelet.
 import { fieldPath, forbidden, invalidValue } from '../../../../core/api/meta/field-errors.ts';
+import { badRequest, invalid, type StatusCause } from '../../../../core/api/meta/status-error.ts';
 import { TimeError, canonicalTime } from '../../../../core/api/meta/time.ts';
-import { badRequest, invalid } from '../../../../core/api/meta/status-error.ts';
-import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
+import type { LogOptions } from '../../../../core/base/node-connection.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import type { ApiResponse } from '../../api-request.ts';
-import type { LogOptions } from '../../../../core/base/node-connection.ts';
 import { isQueryParameterTrue } from '../../request-info.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { chooseContainer, connectToPodNode, podOf } from './pod-container.ts';

@@ -1,13 +1,13 @@
 // The proxy subresource of nodes. It serves the supported kubelet endpoints, from the kubelet's
 // data and from the store.
-import { jsonText } from '../../../../core/api/meta/exact-json.ts';
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
+import { jsonText } from '../../../../core/api/meta/exact-json.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import { notFound, statusError } from '../../../../core/api/meta/status-error.ts';
 import { nodes, pods } from '../../../../core/api/resources.ts';
-import type { ApiResponse } from '../../api-request.ts';
 import { KUBELET_PORT, type NodeConnection } from '../../../../core/base/node-connection.ts';
+import type { ApiResponse } from '../../api-request.ts';
 import {
   kubeletMetrics,
   cadvisorMetrics,

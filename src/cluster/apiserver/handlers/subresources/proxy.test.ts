@@ -10,9 +10,9 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { ApiResponse } from '../../api-request.ts';
 import type { NodeConnection, Usage } from '../../../../core/base/node-connection.ts';
 import { makeAuthority } from '../../../../core/pki/certificate-authority.ts';
+import type { ApiResponse } from '../../api-request.ts';
 import { createTestApi, type TestApi } from '../../testing/test-api.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';

@@ -1,12 +1,12 @@
 // `pods/<name>/resize`: the resources of containers, and nothing else (API-706). What is checked is
 // in resize-checks.ts.
-import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import { validateMetadataAndSpec } from '../../../../core/api/core/pod/pod-validation.ts';
+import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { patchWithStrategy } from '../patch.ts';
-import { putWithStrategy } from '../update.ts';
 import type { UpdateStrategy } from '../update-object.ts';
+import { putWithStrategy } from '../update.ts';
 import { bumpGenerationIfChanged, resetPodToOld } from './reset-pod.ts';
 import { unresizablePodCause, validatePodResize } from './resize-checks.ts';
 

@@ -3,15 +3,15 @@ import { createServer } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { signingRequest } from '../../../../core/api/certificates/signing-request.fixture.ts';
 import type {
   CertificateSigningRequest,
   Namespace,
   Pod,
   Status,
 } from '../../../../core/api/generated/types.ts';
-import { signingRequest } from '../../../../core/api/certificates/signing-request.fixture.ts';
-import type { ApiResponse } from '../../api-request.ts';
 import type { NodeConnection } from '../../../../core/base/node-connection.ts';
+import type { ApiResponse } from '../../api-request.ts';
 import { createTestApi, type TestApi } from '../../testing/test-api.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';

@@ -1,29 +1,29 @@
 // The scale subresource of workloads (API-702, API-626), a small object through which clients read
 // and write spec.replicas.
-import { defineBuiltinResource } from '../../../../core/api/define-resource.ts';
 import { textAt, valueAt, withValueAt } from '../../../../core/api/apiextensions/member-path.ts';
+import { defineBuiltinResource } from '../../../../core/api/define-resource.ts';
 import type { LabelSelector, Scale } from '../../../../core/api/generated/types.ts';
-import { managedFieldsAfterUpdate } from '../../../../core/api/meta/apply/field-manager.ts';
-import type { FieldManagement } from '../../../../core/api/meta/apply/field-manager.ts';
+import {
+  managedFieldsAfterUpdate,
+  type FieldManagement,
+} from '../../../../core/api/meta/apply/field-manager.ts';
 import { fieldElement } from '../../../../core/api/meta/apply/path-element.ts';
 import {
   managedFieldsAfterScale,
   managedFieldsOfScale,
+  type ScaledType,
 } from '../../../../core/api/meta/apply/scale-mapping.ts';
-import type { ScaledType } from '../../../../core/api/meta/apply/scale-mapping.ts';
 import { fieldPath, invalidValue } from '../../../../core/api/meta/field-errors.ts';
 import { formatSelector, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { internalError, invalid } from '../../../../core/api/meta/status-error.ts';
 import { groupVersion } from '../../../../core/api/resource-definition.ts';
-import { asSynthesizedObject } from '../../api-request.ts';
-import type { ObjectResponse } from '../../api-request.ts';
+import { asSynthesizedObject, type ObjectResponse } from '../../api-request.ts';
 import { APPLY_TYPE, readApplyPatch } from '../apply-patch.ts';
 import { decodeBody, assertNameMatchesPath, ensureNamespaceMatchesPath } from '../body.ts';
-import { getRequestedObject, objectResponse } from '../get.ts';
 import { managerOf, setManagedFields, typeManagementOf, workingCopy } from '../field-tracking.ts';
-import { ruleContextAt } from '../handler-context.ts';
-import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
+import { getRequestedObject, objectResponse } from '../get.ts';
+import { ruleContextAt, type HandlerContext, type ResourceRequest } from '../handler-context.ts';
 import { readPatch, requirePatchType } from '../patch-body.ts';
 import { mainResourceUpdateStrategy, updateObject } from '../update-object.ts';
 import { parseWriteOptions } from '../write-options.ts';

@@ -1,6 +1,5 @@
 // The reply of subresources that return only a success Status (API-330).
-import { asSynthesizedObject } from '../../api-request.ts';
-import type { ObjectResponse } from '../../api-request.ts';
+import { asSynthesizedObject, type ObjectResponse } from '../../api-request.ts';
 
 /** A Success Status with the code of a create. */
 export function createdStatus(warnings: readonly string[]): ObjectResponse {

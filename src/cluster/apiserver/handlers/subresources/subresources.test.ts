@@ -8,10 +8,9 @@ import type {
   StatefulSet,
   TokenRequest,
 } from '../../../../core/api/generated/types.ts';
-import type { ApiResponse } from '../../api-request.ts';
 import type { NodeConnection } from '../../../../core/base/node-connection.ts';
-import { createTestApi } from '../../testing/test-api.ts';
-import type { TestApi } from '../../testing/test-api.ts';
+import type { ApiResponse } from '../../api-request.ts';
+import { createTestApi, type TestApi } from '../../testing/test-api.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const SETS = '/apis/apps/v1/namespaces/default/statefulsets';

@@ -15,18 +15,17 @@ import {
   conflict,
   invalid,
   statusError,
+  type StatusCause,
 } from '../../../../core/api/meta/status-error.ts';
-import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
-import { nodes, pods, secrets } from '../../../../core/api/resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
+import { nodes, pods, secrets } from '../../../../core/api/resources.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { admitSubresource } from '../../admission/admit-subresource.ts';
-import { asSynthesizedObject } from '../../api-request.ts';
-import type { ObjectResponse } from '../../api-request.ts';
+import { asSynthesizedObject, type ObjectResponse } from '../../api-request.ts';
+import type { BoundObject, TokenRequestOptions } from '../../identity/service-account-tokens.ts';
 import { getObject, requireObject } from '../../registry/object-store.ts';
 import { decodeBody, ensureNamespaceMatchesPath } from '../body.ts';
 import { objectResponse, targetOf } from '../get.ts';
-import type { BoundObject, TokenRequestOptions } from '../../identity/service-account-tokens.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';

@@ -1,6 +1,6 @@
 // Computes which run of a CronJob is due, and when to sync again.
-import type { CronJob } from '../../../../core/api/generated/types.ts';
 import { cronTimes, type CronTimes } from '../../../../core/api/batch/cron-times.ts';
+import type { CronJob } from '../../../../core/api/generated/types.ts';
 import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 
 /** The number of missed runs that triggers a warning. */

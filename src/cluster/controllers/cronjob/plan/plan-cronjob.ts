@@ -1,11 +1,11 @@
 // Plans the sync of a CronJob: which Job to start, which to delete, and its status and events.
+import { zonedTime } from '../../../../core/api/batch/cron-times.ts';
 import type {
   CronJob,
   CronJobStatus,
   Job,
   ObjectReference,
 } from '../../../../core/api/generated/types.ts';
-import { zonedTime } from '../../../../core/api/batch/cron-times.ts';
 import {
   controllerReference,
   isTerminating,

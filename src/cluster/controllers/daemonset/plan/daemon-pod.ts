@@ -1,4 +1,5 @@
 // Builds a DaemonSet's pod for a node, and decides whether the node should run such a pod.
+import { matchesPodAffinityToNode } from '../../../../core/api/core/node/node-affinity.ts';
 import type {
   Affinity,
   DaemonSet,
@@ -8,7 +9,6 @@ import type {
   Toleration,
 } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { matchesPodAffinityToNode } from '../../../../core/api/core/node/node-affinity.ts';
 import { podFromTemplate } from '../../../../core/workload/plan/pod-template.ts';
 import { untoleratedTaints } from '../../../../core/workload/plan/taints.ts';
 

@@ -1,8 +1,8 @@
 // The input for DaemonSet planning: its nodes, and its pods on each.
 import type { DaemonSet, Node, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { isAvailable, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
+import { isAvailable, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { nodeFitOf, isUpdated, nodeOf, type NodeFit } from './daemon-pod.ts';
 
 export interface DaemonSetInput {

@@ -35,8 +35,8 @@ import {
   replicaSetRevisionOf,
   sizeOf,
   sumOverReplicaSets,
+  type DeploymentReplicaSets,
 } from './replica-sets.ts';
-import type { DeploymentReplicaSets } from './replica-sets.ts';
 import { newReplicaSetSize, rollingUpdateStep } from './roll-out.ts';
 import { isScalingEvent, resize, scaleSets } from './scale-sets.ts';
 import { asNewestRevision, withReplicaAnnotations } from './set-annotations.ts';

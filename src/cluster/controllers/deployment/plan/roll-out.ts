@@ -6,11 +6,11 @@ import {
   activeSets,
   allSets,
   byCreation,
-  sizeOf,
   certainlyAvailableReplicasOf,
+  sizeOf,
   sumOverReplicaSets,
+  type DeploymentReplicaSets,
 } from './replica-sets.ts';
-import type { DeploymentReplicaSets } from './replica-sets.ts';
 import { resize } from './scale-sets.ts';
 
 type FullSets = DeploymentReplicaSets & { readonly newSet: ReplicaSet };

@@ -7,8 +7,8 @@ import {
 } from '../../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
+import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 
 export type BudgetStatus = NonNullable<PodDisruptionBudget['status']>;
 

@@ -1,4 +1,5 @@
 // Computes the endpoints and ports of a Service from its pods (SS-902 … SS-904).
+import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type {
   ContainerPort,
   Endpoint,
@@ -7,7 +8,6 @@ import type {
   Service,
   ServicePort,
 } from '../../../../core/api/generated/types.ts';
-import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import { isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 

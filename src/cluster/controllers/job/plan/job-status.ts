@@ -6,8 +6,8 @@ import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isStillTerminating, isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { countOf, formatIndexSet, hasIndex, parseIndexSet } from './index-set.ts';
-import { hasFailed, hasSucceeded, completionIndexOf, hasTrackingFinalizer } from './job-pod.ts';
 import { COMPLETED, type JobOutcome } from './job-outcome.ts';
+import { hasFailed, hasSucceeded, completionIndexOf, hasTrackingFinalizer } from './job-pod.ts';
 import { isOfJob, type JobView } from './job-view.ts';
 import { judgeFailure } from './policies.ts';
 

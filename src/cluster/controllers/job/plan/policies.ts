@@ -1,11 +1,11 @@
 // Evaluates a Job's pod failure policy and success policy.
+import { isTerminatedByNodeShutdown } from '../../../../core/api/core/node/node-shutdown.ts';
 import type {
   JobSpec,
   Pod,
   PodFailurePolicyOnExitCodesRequirement,
   PodFailurePolicyRule,
 } from '../../../../core/api/generated/types.ts';
-import { isTerminatedByNodeShutdown } from '../../../../core/api/core/node/node-shutdown.ts';
 import { keyOf } from '../../../../core/api/meta/object.ts';
 import { commonCount, countOf, parseIndexSet, type IndexSet } from './index-set.ts';
 

@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Node } from '../../../../core/api/generated/types.ts';
-import { isExcludedFromDisruption, planDisruption, zoneOf, zoneState } from './zones.ts';
-import type { ZoneNodes, ZoneState } from './zones.ts';
+import {
+  isExcludedFromDisruption,
+  planDisruption,
+  zoneOf,
+  zoneState,
+  type ZoneNodes,
+  type ZoneState,
+} from './zones.ts';
 
 const nodes = (ready: number, lost: number): ZoneNodes => [
   ...Array.from({ length: ready }, () => 'True'),

@@ -2,8 +2,7 @@
 import type { ResourceQuota, ResourceQuotaStatus } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { quotaEvaluator } from '../../../../core/api/quota/quota-evaluators.ts';
-import { sumUsage } from '../../../../core/api/quota/sum-usage.ts';
-import type { CountedObjects } from '../../../../core/api/quota/sum-usage.ts';
+import { sumUsage, type CountedObjects } from '../../../../core/api/quota/sum-usage.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 
 /** The resources whose objects the quota counts. */

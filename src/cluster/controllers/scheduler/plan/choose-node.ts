@@ -3,6 +3,7 @@ import {
   matchesPodAffinityToNode,
   preferredNodeWeight,
 } from '../../../../core/api/core/node/node-affinity.ts';
+import { avoidedTaints, forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import {
   hasPortConflict,
   missingResources,
@@ -23,7 +24,6 @@ import {
   type VolumePlan,
   type VolumeView,
 } from './pod-volumes.ts';
-import { avoidedTaints, forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { topologySpreadCheck } from './topology-spread.ts';
 import { volumeLimitCheck, nodesWithDrivers } from './volume-limits.ts';
 

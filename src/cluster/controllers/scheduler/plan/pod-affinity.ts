@@ -1,6 +1,5 @@
 // Required pod affinity and anti-affinity, precomputed for a pod and then checked for each node.
-import type { AffinityTerm, NamespaceLabels } from './affinity-term.ts';
-import { termMatches } from './affinity-term.ts';
+import { termMatches, type AffinityTerm, type NamespaceLabels } from './affinity-term.ts';
 import type { SchedulerNodeInfo } from './node-facts.ts';
 import type { SchedulerPodInfo } from './pod-facts.ts';
 

@@ -1,12 +1,12 @@
 // What the scheduler needs to know of a pod, worked out once: requests, ports, claims, affinity.
-import type { Pod, PodAffinityTerm } from '../../../../core/api/generated/types.ts';
+import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import {
   aggregateResources,
   isPodLevelResource,
 } from '../../../../core/api/core/pod/pod-resources.ts';
 import { addResources } from '../../../../core/api/core/resource-list.ts';
-import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import type { Pod, PodAffinityTerm } from '../../../../core/api/generated/types.ts';
 import { controllerOf, keyOf } from '../../../../core/api/meta/object.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import { affinityTerm, type AffinityTerm } from './affinity-term.ts';

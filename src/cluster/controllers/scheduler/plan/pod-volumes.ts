@@ -1,5 +1,6 @@
 // Determines which nodes can access a pod's volumes, and how to bind the PVCs that wait for a node
 // to be chosen.
+import { matchesNodeSelector } from '../../../../core/api/core/node/node-affinity.ts';
 import { foreignClaimFault } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   Node,
@@ -9,13 +10,12 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
+import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import {
   classOf,
   findMatchingVolume,
   waitsForConsumer,
 } from '../../../../core/api/storage/match-volume.ts';
-import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
-import { matchesNodeSelector } from '../../../../core/api/core/node/node-affinity.ts';
 import type { SchedulerPodInfo } from './pod-facts.ts';
 
 /** Where the claim's volume shall be made (SS-864). */

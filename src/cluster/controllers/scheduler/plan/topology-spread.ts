@@ -1,12 +1,12 @@
 // topologySpreadConstraints with whenUnsatisfiable DoNotSchedule.
+import { matchesPodAffinityToNode } from '../../../../core/api/core/node/node-affinity.ts';
 import type { TopologySpreadConstraint } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromObject, type Selector } from '../../../../core/api/meta/labels.ts';
 import { isTerminating, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { matchesPodAffinityToNode } from '../../../../core/api/core/node/node-affinity.ts';
+import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import type { SchedulerNodeInfo } from './node-facts.ts';
 import type { NodeCheck } from './pod-affinity.ts';
 import type { SchedulerPodInfo } from './pod-facts.ts';
-import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 
 const MISMATCH = "node(s) didn't match pod topology spread constraints";
 const MISSING_LABEL = `${MISMATCH} (missing required label)`;

@@ -1,7 +1,7 @@
 // Whether a pod may stay on a node with NoExecute taints, and for how long (SS-943).
-import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { tolerates } from '../../../../core/api/core/node/taint.ts';
 import type { Taint, Toleration } from '../../../../core/api/generated/types.ts';
+import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 
 export interface EvictionInput {
   /** The NoExecute taints of the pod's node. */

@@ -2,8 +2,8 @@
 import {
   compileInAdmission,
   variableType,
+  type ExpressionEnvironment,
 } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
-import type { ExpressionEnvironment } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
 import type { Schema } from '../../../../core/api/apiextensions/structural-schema.ts';
 import type { CelVariable } from '../../../../core/api/cel/compile-expression.ts';
 import type { CelType } from '../../../../core/api/cel/language/types.ts';

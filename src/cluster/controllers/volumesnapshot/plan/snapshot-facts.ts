@@ -3,8 +3,12 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import {
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import {
   formatQuantity,
   parseQuantity,

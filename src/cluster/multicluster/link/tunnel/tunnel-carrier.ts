@@ -6,9 +6,9 @@ import { systemClock, type Timer } from '../../../../core/base/clock.ts';
 import type { Logger } from '../../../../core/base/logger.ts';
 import { machineSockets, type ListenerSockets } from '../../../net/services/listener-sockets.ts';
 import { acceptFlow, LINK_LISTENER } from '../../../net/transport/flow.ts';
+import type { LinkTransport } from '../link-transport.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
-import type { LinkTransport } from '../link-transport.ts';
 
 const AGAIN_MS = 15_000;
 

@@ -5,12 +5,12 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { PassThrough, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { issuePeer, makeAuthority } from '../../../../core/pki/certificate-authority.ts';
 import { systemClock, type Clock } from '../../../../core/base/clock.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
-import type { TunnelOptions } from '../link-transport.ts';
+import { issuePeer, makeAuthority } from '../../../../core/pki/certificate-authority.ts';
 import { machineSockets } from '../../../net/services/listener-sockets.ts';
 import { pipeBothWays, type Flow } from '../../../net/transport/flow.ts';
+import type { TunnelOptions } from '../link-transport.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 

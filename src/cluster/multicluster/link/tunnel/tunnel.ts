@@ -4,10 +4,9 @@ import type { ClientHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { backoffMs } from '../../../../core/base/pure/backoff.ts';
 import type { Clock, Timer } from '../../../../core/base/clock.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
-import type { Tunnel, TunnelOptions } from '../link-transport.ts';
+import { backoffMs } from '../../../../core/base/pure/backoff.ts';
 import { readLines } from '../../../net/control-channel.ts';
 import {
   acceptFlow,
@@ -16,6 +15,8 @@ import {
   pipeBothWays,
   type Flow,
 } from '../../../net/transport/flow.ts';
+import { connectSession, openStream, serveSession } from '../../../net/transport/multiplexer.ts';
+import type { Tunnel, TunnelOptions } from '../link-transport.ts';
 import { connectDatagrams, connectStream } from './pod-flows.ts';
 import {
   acceptPeer,
@@ -23,7 +24,6 @@ import {
   type MachineSockets,
   type ConnectionRole,
 } from './tunnel-connections.ts';
-import { connectSession, openStream, serveSession } from '../../../net/transport/multiplexer.ts';
 
 export interface TunnelDependencies extends MachineSockets {
   readonly clock: Clock;

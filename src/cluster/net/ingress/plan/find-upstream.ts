@@ -1,7 +1,7 @@
 // Finds the endpoints of a Service port. Requests go straight to the pods.
 import { servingBackends, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
-import type { RoutingLookups, NamespacedName, RoutingProblem } from './routing-lookups.ts';
 import type { Upstream } from './routes.ts';
+import type { RoutingLookups, NamespacedName, RoutingProblem } from './routing-lookups.ts';
 
 /** Keyed by the values of `appProtocol` and of ingress-nginx's annotation. */
 const PROTOCOLS = new Map<string, Upstream['protocol']>([

@@ -7,9 +7,9 @@ import type {
 } from '../../../../core/api/gateway/gateway-resources.ts';
 import type { EndpointSlice, Service } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { RoutingLookups } from './routing-lookups.ts';
 import { findRule } from './match-request.ts';
 import type { PortRoutes } from './routes.ts';
+import type { RoutingLookups } from './routing-lookups.ts';
 
 /** `key` is `name` in `shop`, or `namespace/name`. */
 export function testObject<T extends KubernetesObject>(

@@ -18,8 +18,8 @@ import {
   routedServiceOrStatus,
 } from './http.fixture.ts';
 import { chooseBackend } from './match-request.ts';
-import { gatewayPorts, sharedPortRoutes } from './plan-ports.ts';
 import { planGateways } from './plan-gateways.ts';
+import { gatewayPorts, sharedPortRoutes } from './plan-ports.ts';
 import { gatewayStatus, parentStatuses } from './plan-status.ts';
 import { NO_FILTERS } from './routes.ts';
 

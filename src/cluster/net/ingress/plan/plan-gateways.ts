@@ -9,11 +9,11 @@ import {
 import { fnv32 } from '../../../../core/api/meta/fnv.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
 import { keyOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
-import { oldestFirst, type RoutingLookups, type RoutingProblem } from './routing-lookups.ts';
 import { bySpecificHost, commonHost } from './hostnames.ts';
 import { allowsRoute, planListener, type ListenerPlan } from './plan-listeners.ts';
 import { planRoute, type RoutePlan } from './plan-route.ts';
 import type { ProxyRule, PortRoutes } from './routes.ts';
+import { oldestFirst, type RoutingLookups, type RoutingProblem } from './routing-lookups.ts';
 
 export interface ServedListener extends ListenerPlan {
   readonly routes: Set<Route>;

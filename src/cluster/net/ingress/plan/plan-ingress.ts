@@ -5,7 +5,6 @@ import {
   BACKEND_PROTOCOL,
   ignoredAnnotations,
 } from '../../../../core/api/networking/nginx-annotations.ts';
-import type { RoutingLookups, RoutingProblem } from './routing-lookups.ts';
 import { findUpstream } from './find-upstream.ts';
 import {
   NO_FILTERS,
@@ -14,6 +13,7 @@ import {
   type ProxyRule,
   type PortRoutes,
 } from './routes.ts';
+import type { RoutingLookups, RoutingProblem } from './routing-lookups.ts';
 
 export interface IngressPlan {
   readonly ingress: Ingress;

@@ -9,9 +9,9 @@ import {
 import { matchesSelector } from '../../../../core/api/meta/match-selector.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { KeyPair } from '../../../../core/api/networking/tls-secret.ts';
-import type { RoutingLookups, RoutingProblem } from './routing-lookups.ts';
 import { whyNotPermitted } from './grants.ts';
 import type { Scheme } from './routes.ts';
+import type { RoutingLookups, RoutingProblem } from './routing-lookups.ts';
 
 export interface ListenerPlan {
   readonly listener: Listener;

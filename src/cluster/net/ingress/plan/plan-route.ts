@@ -10,7 +10,6 @@ import type {
 } from '../../../../core/api/gateway/gateway-resources.ts';
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { compilePattern, PatternError } from '../../../../core/api/meta/pattern.ts';
-import type { RoutingLookups, RoutingProblem } from './routing-lookups.ts';
 import { findUpstream } from './find-upstream.ts';
 import { whyNotPermitted } from './grants.ts';
 import { isWholeMatch } from './match-request.ts';
@@ -21,6 +20,7 @@ import {
   type ProxyMatch,
   type ProxyRule,
 } from './routes.ts';
+import type { RoutingLookups, RoutingProblem } from './routing-lookups.ts';
 
 export interface RoutePlan {
   readonly rules: readonly Omit<ProxyRule, 'hostname'>[];

@@ -12,11 +12,11 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { CLASS_ACCEPTED, GATEWAY_CONTROLLER } from '../../../../core/api/networking/own-classes.ts';
-import type { RoutingProblem } from './routing-lookups.ts';
-import { LOOPBACK } from './plan-ports.ts';
 import type { AttachedRoute, GatewayPlan, ServedListener } from './plan-gateways.ts';
 import type { IngressPlan } from './plan-ingress.ts';
+import { LOOPBACK } from './plan-ports.ts';
 import { SCHEMES, type Scheme } from './routes.ts';
+import type { RoutingProblem } from './routing-lookups.ts';
 
 export interface ListenerState {
   /** The shared ports on 127.0.0.1. */

@@ -6,9 +6,9 @@ import { connect, isIP, type Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { errorMessage } from '../../../../core/base/errors.ts';
+import type { TargetEndpoint } from '../../services/plan/traffic.ts';
 import type { Headers } from '../plan/change-request.ts';
 import type { Upstream } from '../plan/routes.ts';
-import type { TargetEndpoint } from '../../services/plan/traffic.ts';
 import type { ResponseContent } from './exchange.ts';
 import { sendHeadersNow, withContentLengthLast, withSeparateChallenges } from './node-headers.ts';
 

@@ -16,9 +16,9 @@ import {
   type BackendClient,
   type BackendRequest,
 } from './backend-client.ts';
+import { respondNoRoute, isGrpc, respondWithError } from './error-responses.ts';
 import type { ProxyExchange } from './exchange.ts';
 import { endToEndHeaders, forwardedHeaders } from './headers.ts';
-import { respondNoRoute, isGrpc, respondWithError } from './error-responses.ts';
 
 export interface ForwardingContext {
   readonly client: BackendClient;

@@ -19,6 +19,7 @@ import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
+import { ManualClock } from '../../../../core/base/manual-clock.ts';
 import {
   issueServer,
   keyText,
@@ -31,9 +32,8 @@ import {
   encodeNames,
   subjectName,
 } from '../../../../core/pki/certificate-builder.ts';
-import { ManualClock } from '../../../../core/base/manual-clock.ts';
-import { NO_FILTERS, type ProxyRule, type Scheme, type PortRoutes } from '../plan/routes.ts';
 import { machineSockets } from '../../services/listener-sockets.ts';
+import { NO_FILTERS, type ProxyRule, type Scheme, type PortRoutes } from '../plan/routes.ts';
 import { createHttpProxy } from './http-proxy.ts';
 
 const ca = makeAuthority(0, 'test');

@@ -1,8 +1,8 @@
 // Selects the ports that can be forwarded when pods are plain processes. A process that listens on
 // all addresses needs its port to be free on each of them, so Ordinal must not listen on that port
 // first.
-import { NO_TRAFFIC, type TrafficPlan } from './traffic.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
+import { NO_TRAFFIC, type TrafficPlan } from './traffic.ts';
 
 const LOOPBACK = '127.0.0.1';
 

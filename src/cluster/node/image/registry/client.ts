@@ -1,19 +1,25 @@
 // The registry client: resolves images, downloads their layers and pushes images. endpoints.ts
 // chooses the hosts, and credentials.ts the logins.
 import type { Clock } from '../../../../core/base/clock.ts';
+import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import type { ImageReference } from '../reference.ts';
 import { createConnections, type Connections } from './connections.ts';
 import type { Credential, Keyring } from './credentials.ts';
-import { configOf, endpointsOf, noRegistries, plainHostsOf } from './endpoints.ts';
-import type { Endpoint, Registries } from './endpoints.ts';
+import {
+  configOf,
+  endpointsOf,
+  noRegistries,
+  plainHostsOf,
+  type Endpoint,
+  type Registries,
+} from './endpoints.ts';
 import { createHttp } from './http.ts';
 import type { Descriptor } from './manifest.ts';
-import type { Environment } from '../../../../core/client/connection/proxy.ts';
+import { describePullLimit, isRunningLow, limitAdvice } from './notices.ts';
 import { pullBlob, type BlobOptions } from './pull-blob.ts';
 import { ImagePullError } from './pull-error.ts';
 import { pushError } from './push-error.ts';
 import { pushImage, type ImageContent, type PushOptions } from './push-image.ts';
-import { describePullLimit, isRunningLow, limitAdvice } from './notices.ts';
 import {
   isUnchanged,
   resolveImage,

@@ -3,8 +3,8 @@ import { Agent, type Dispatcher } from 'undici';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { createProxyAgent } from '../../../../core/client/connection/proxy-agent.ts';
 import { proxyFor, type Environment } from '../../../../core/client/connection/proxy.ts';
-import { RegistryFailure } from './registry-failure.ts';
 import { trustedCaCertificates } from '../../../../core/client/connection/trusted-cas.ts';
+import { RegistryFailure } from './registry-failure.ts';
 import { createTlsContext, type TlsFiles } from './tls-context.ts';
 
 export interface Connections {

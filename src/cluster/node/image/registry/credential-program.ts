@@ -2,9 +2,9 @@
 // for user input, the pull continues without it.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { sleep, type Clock } from '../../../../core/base/clock.ts';
+import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import { isNotInstalled } from '../../runtime/command-runner.ts';
 import type { Login } from './docker-config.ts';
-import type { Environment } from '../../../../core/client/connection/proxy.ts';
 
 export interface HelperOptions {
   readonly clock: Clock;

@@ -3,13 +3,13 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Secret } from '../../../../core/api/generated/types.ts';
+import { decodeText } from '../../../../core/api/meta/text-encoding.ts';
 import type { Clock } from '../../../../core/base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../../../core/base/errors.ts';
+import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import { askHelper } from './credential-program.ts';
-import { decodeText } from '../../../../core/api/meta/text-encoding.ts';
 import { loginsFor, parseDockerConfig, type DockerConfig, type Login } from './docker-config.ts';
 import { configOf, type Registries } from './endpoints.ts';
-import type { Environment } from '../../../../core/client/connection/proxy.ts';
 
 export interface Credential extends Login {
   /** Where it comes from: `secret default/regcred`. */

@@ -1,6 +1,6 @@
 // Which credentials are sent to which server.
-import type { ServerResponse } from 'node:http';
 import { mkdtemp, rm } from 'node:fs/promises';
+import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';

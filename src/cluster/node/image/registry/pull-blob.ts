@@ -1,6 +1,6 @@
 // Pulls a blob from the image's endpoints or its manifest's URLs. The digest verifies any source.
-import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import type { Clock } from '../../../../core/base/clock.ts';
+import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import type { ImageReference } from '../reference.ts';
 import { downloadBlob, type BlobSource } from './download.ts';
 import type { Endpoint } from './endpoints.ts';

@@ -2,11 +2,19 @@
 import { resolve } from 'node:path';
 import { RE2JS, type Matcher } from 're2js';
 import { isLoopback } from '../../../../core/api/meta/ip-address.ts';
-import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { decodeText } from '../../../../core/api/meta/text-encoding.ts';
-import type { HostConfig, HostLogin, Mirror, MirrorEndpoint, Registries } from './endpoints.ts';
-import { DOCKER_HUB_HOST, hostName, isOwnEndpoint } from './endpoints.ts';
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { parseLogin } from './docker-config.ts';
+import {
+  DOCKER_HUB_HOST,
+  hostName,
+  isOwnEndpoint,
+  type HostConfig,
+  type HostLogin,
+  type Mirror,
+  type MirrorEndpoint,
+  type Registries,
+} from './endpoints.ts';
 import type { TlsFiles } from './tls-context.ts';
 import { FieldError, parseYamlFields, type FieldPath, type YamlFields } from './yaml-fields.ts';
 

@@ -3,8 +3,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { issueServer, makeAuthority } from '../../../../core/pki/certificate-authority.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
+import { issueServer, makeAuthority } from '../../../../core/pki/certificate-authority.ts';
+import { notInstalled, skipFor } from '../../runtime/skip-reasons.fixture.ts';
 import { parseImageReference } from '../reference.ts';
 import { createRegistryClient, type RegistryClient, type RemoteImage } from './client.ts';
 import { secretKeyring } from './credentials.ts';
@@ -17,7 +18,6 @@ import {
   type RegistryServer,
 } from './testing/registry-server.ts';
 import { startTokenServer, type TokenServer } from './testing/token-server.ts';
-import { notInstalled, skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
 const WITH_REGISTRY = skipFor(notInstalled(missingRegistryTools()));
 

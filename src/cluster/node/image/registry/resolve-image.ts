@@ -1,7 +1,12 @@
 // Finds out at one endpoint what an image consists of.
+import { platformRank, type Platform } from '../platform.ts';
 import type { ImageReference } from '../reference.ts';
-import { createContentLoader, type ContentLoader } from './content-loader.ts';
-import type { ContentLoaderOptions, LoadedContent } from './content-loader.ts';
+import {
+  createContentLoader,
+  type ContentLoader,
+  type ContentLoaderOptions,
+  type LoadedContent,
+} from './content-loader.ts';
 import {
   chooseManifest,
   isIndex,
@@ -14,7 +19,6 @@ import {
   type ImageManifest,
   type IndexEntry,
 } from './manifest.ts';
-import { platformRank, type Platform } from '../platform.ts';
 import { readPullLimit, readWarnings, type PullLimit } from './notices.ts';
 import { invalidContentFailure } from './registry-failure.ts';
 import type { Session } from './session.ts';

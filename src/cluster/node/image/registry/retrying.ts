@@ -1,6 +1,6 @@
 // Retries transient registry failures with back-off.
-import { backoffMs } from '../../../../core/base/pure/backoff.ts';
 import { sleep, type Clock } from '../../../../core/base/clock.ts';
+import { backoffMs } from '../../../../core/base/pure/backoff.ts';
 import { RegistryFailure } from './registry-failure.ts';
 
 export interface RetryOptions {

@@ -1,7 +1,7 @@
 // Reads a small YAML settings file field by field, and reports errors with their line numbers.
 import { LineCounter, parseDocument, type Document } from 'yaml';
-import { yamlFault } from '../../../../core/client/connection/yaml-fault.ts';
 import { isJsonObject } from '../../../../core/api/meta/object.ts';
+import { yamlFault } from '../../../../core/client/connection/yaml-fault.ts';
 
 /** Names from the top of the file to a field. */
 export type FieldPath = readonly string[];

@@ -12,11 +12,11 @@ import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
+import { TarReader } from '../../../../core/archive/tar-reader.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { decompress } from './decompress.ts';
 import { splitArchivePath } from './layer-view.ts';
-import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
-import { TarReader } from '../../../../core/archive/tar-reader.ts';
 
 export interface ArchiveFiles {
   readonly names: readonly string[];

@@ -1,12 +1,12 @@
 // Lists the images of an archive, from manifest.json (`docker save`) or index.json (OCI layout). If
 // it has both, manifest.json wins, as in Docker.
 import { isJsonObject } from '../../../../core/api/meta/object.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { digestOf } from '../digest.ts';
 import { choosePlatform, formatPlatform, type Platform } from '../platform.ts';
 import type { ArchiveFiles } from './archive-files.ts';
 import { digestName, isDigest } from './digest.ts';
-import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 export interface ArchivedImage {
   readonly config: Buffer;

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { sleep, systemClock, type Clock } from '../../../../core/base/clock.ts';
 import { seededRandom } from '../../../../core/base/random.ts';
-import { OCI_CONFIG, OCI_LAYER, startMockRegistry } from '../registry/testing/mock-registry.ts';
 import { commandRunner } from '../../runtime/command-runner.ts';
-import { archive, buildImage, type BuiltImage } from './testing/archive-builder.ts';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
+import { OCI_CONFIG, OCI_LAYER, startMockRegistry } from '../registry/testing/mock-registry.ts';
 import { openImageStore, type ImageStore } from './image-store.ts';
+import { archive, buildImage, type BuiltImage } from './testing/archive-builder.ts';
 import { createTestImageStore, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { createGzip, gzipSync } from 'node:zlib';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { missingTools } from '../../runtime/command-runner.ts';
-import { digestOf } from '../digest.ts';
-import { archive } from './testing/archive-builder.ts';
-import type { NewLayer } from './image-import.ts';
-import { createTestImageStore, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { notInstalled, skipFor } from '../../runtime/skip-reasons.fixture.ts';
+import { digestOf } from '../digest.ts';
+import type { NewLayer } from './image-import.ts';
+import { archive } from './testing/archive-builder.ts';
+import { createTestImageStore, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 

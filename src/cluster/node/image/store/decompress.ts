@@ -3,9 +3,9 @@
 import { once } from 'node:events';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import * as zlib from 'node:zlib';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { commandRunner, missingTools } from '../../runtime/command-runner.ts';
-import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 /** The size of decompressed chunks. Larger chunks need fewer round trips between threads. */
 const CHUNK_BYTES = 256 * 1024;

@@ -1,9 +1,9 @@
 // Mount options must fit into one page, which allows about 60 layers. The lowest layers of a deeper
 // image are merged into one directory of hard links.
 import { join } from 'node:path';
+import { encodeEntry, type OutgoingEntry } from '../../../../core/archive/tar-encode.ts';
 import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import { digestName } from './digest.ts';
-import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode } from './layer-tree.ts';
 import {
   LAYER_FILES_DIRECTORY,
   installLayer,
@@ -13,8 +13,8 @@ import {
   readLayer,
   readTree,
 } from './layer-store.ts';
+import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode } from './layer-tree.ts';
 import { removeTrees, type StoreContext } from './store-context.ts';
-import { encodeEntry, type OutgoingEntry } from '../../../../core/archive/tar-encode.ts';
 import { TarExtraction } from './tar-extraction.ts';
 import { protectFromCollection, type Workspace } from './workspace.ts';
 

@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { digestOf } from '../digest.ts';
-import { archive, buildImage, importImage } from './testing/archive-builder.ts';
 import { openImageStore, type ImageStore, type ImageStoreOptions } from './image-store.ts';
+import { archive, buildImage, importImage } from './testing/archive-builder.ts';
 import {
   createTestImageStore,
   namesOfImage,

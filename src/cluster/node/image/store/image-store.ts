@@ -4,6 +4,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock, type Clock } from '../../../../core/base/clock.ts';
 import { commandRunner, type CommandRunner } from '../../runtime/command-runner.ts';
+import type { ImageUser } from '../../runtime/images-in-use.ts';
 import { collectGarbage, type CollectedGarbage } from './collect-garbage.ts';
 import { ImageImport, nameImage, removeWorkspaces } from './image-import.ts';
 import {
@@ -18,8 +19,6 @@ import {
   type StoredImage,
 } from './image-records.ts';
 import { possiblyIncompleteLayers } from './layer-store.ts';
-import { imageUsers } from './store-users.ts';
-import type { ImageUser } from '../../runtime/images-in-use.ts';
 import { attributeMap, type AttributeMap } from './owner-map.ts';
 import type { GarbageOptions } from './plan-garbage.ts';
 import {
@@ -29,6 +28,7 @@ import {
   STORE_DIRECTORIES,
   type StoreContext,
 } from './store-context.ts';
+import { imageUsers } from './store-users.ts';
 import { DEFAULT_LIMITS, type LayerLimits } from './unpack-layer.ts';
 import { listWorkspaces, listDirectoryIfExists } from './workspace.ts';
 

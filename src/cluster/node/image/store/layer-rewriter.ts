@@ -1,15 +1,5 @@
 // Rewrites a layer's archive so that GNU tar can extract it as an overlay layer. Paths are
 // resolved, and whiteouts become 0:0 devices. No header reaches tar unchecked.
-import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode, WHITEOUT } from './layer-tree.ts';
-import {
-  entryAt,
-  splitArchivePath,
-  pathOf,
-  resolveDirectory,
-  rootPosition,
-  visibleLowerDirectory,
-  type DirectoryPosition,
-} from './layer-view.ts';
 import {
   dataPadding,
   encodeEntry,
@@ -21,6 +11,16 @@ import {
   type TarEntry,
 } from '../../../../core/archive/tar-entry.ts';
 import type { TarHandler } from '../../../../core/archive/tar-reader.ts';
+import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode, WHITEOUT } from './layer-tree.ts';
+import {
+  entryAt,
+  splitArchivePath,
+  pathOf,
+  resolveDirectory,
+  rootPosition,
+  visibleLowerDirectory,
+  type DirectoryPosition,
+} from './layer-view.ts';
 import { addWhiteoutsForOpaqueDirectories } from './whiteouts.ts';
 
 /** Receives the rewritten archive. */

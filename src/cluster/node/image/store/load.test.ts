@@ -5,13 +5,13 @@ import { gzipSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { digestOf } from '../digest.ts';
+import { loadArchive, type LoadOptions } from './load.ts';
 import {
   archive,
   buildImage,
   type BuiltEntry,
   type BuiltImage,
 } from './testing/archive-builder.ts';
-import { loadArchive, type LoadOptions } from './load.ts';
 import { createTestImageStore, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));

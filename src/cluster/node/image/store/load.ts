@@ -1,16 +1,16 @@
 // Loads images into the store from a file or a pipe, in the formats that `docker save`, `podman
 // save`, `skopeo copy` and `docker buildx build --output` write.
 import type { Readable } from 'node:stream';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Platform } from '../platform.ts';
 import { openArchive, type ArchiveFiles } from './archive-files.ts';
 import { listArchivedImages, type ArchivedImage } from './archive-images.ts';
-import type { Platform } from '../platform.ts';
 import { chainIdsOf } from './digest.ts';
 import { parseImageConfig } from './image-config.ts';
 import type { ImageImport } from './image-import.ts';
 import type { StoredImage } from './image-records.ts';
 import type { ImageStore } from './image-store.ts';
-import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 export interface LoadOptions {
   /** Path of an archive or of an OCI layout's directory, or a stream of the archive. */

@@ -1,6 +1,6 @@
 // Reduces file attributes to the owners that our user namespace maps, and to portable xattrs.
-import { runOrThrow, type CommandRunner } from '../../runtime/command-runner.ts';
 import type { FileAttributes } from '../../../../core/archive/tar-entry.ts';
+import { runOrThrow, type CommandRunner } from '../../runtime/command-runner.ts';
 
 export type AttributeMap = (attributes: FileAttributes) => FileAttributes;
 

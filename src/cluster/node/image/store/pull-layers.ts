@@ -1,8 +1,8 @@
 // Pulls the layers of an image into the store. Several are downloaded at a time, and each is
 // unpacked once it is complete and the layers below it are unpacked.
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 import { chainIdsOf } from './digest.ts';
 import type { ImageImport } from './image-import.ts';
-import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 export interface PullOptions<Descriptor extends { readonly digest: string }> {
   readonly into: Pick<ImageImport, 'addLayer' | 'blobFile' | 'dropBlob' | 'hasLayer'>;

@@ -1,9 +1,12 @@
 // For images that umoci builds from host files, our overlay must match what umoci unpacks.
-import { createReadStream } from 'node:fs';
 import { createHash, type Hash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import type { TarEntry } from '../../../../core/archive/tar-entry.ts';
+import { TarReader } from '../../../../core/archive/tar-reader.ts';
 import { commandRunner, missingTools, runOrThrow } from '../../runtime/command-runner.ts';
+import { notInstalled, skipFor } from '../../runtime/skip-reasons.fixture.ts';
 import { loadArchive } from './load.ts';
 import {
   createTestImageStore,
@@ -11,9 +14,6 @@ import {
   overlayUnavailableReason,
   runInImage,
 } from './testing/overlay-test-kit.ts';
-import type { TarEntry } from '../../../../core/archive/tar-entry.ts';
-import { TarReader } from '../../../../core/archive/tar-reader.ts';
-import { notInstalled, skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
 const bench = await createTestImageStore(OWN_NAMESPACE);
 const refusal =

@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
-import { archive, buildImage, importImage } from './testing/archive-builder.ts';
+import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { recordContainer } from './container-record.fixture.ts';
 import { openImageStore, type ImageStore } from './image-store.ts';
 import { markImageInUse, registerCluster } from './store-users.ts';
+import { archive, buildImage, importImage } from './testing/archive-builder.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 

@@ -2,10 +2,10 @@
 // extended attributes, links and devices, as Node does not.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { ARCHIVE_END } from '../../../../core/archive/tar-encode.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { runOrThrow, type CommandRunner } from '../../runtime/command-runner.ts';
 import type { RewriterOutput } from './layer-rewriter.ts';
-import { ARCHIVE_END } from '../../../../core/archive/tar-encode.ts';
 
 /** How much of tar's stderr is kept for the error message. */
 const ERROR_TEXT_MAX = 4000;

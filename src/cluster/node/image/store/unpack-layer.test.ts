@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
+import { skipFor } from '../../runtime/skip-reasons.fixture.ts';
 import { hardLink, type Layer } from './testing/archive-builder.ts';
 import { attributeSuite } from './testing/attribute-suite.ts';
 import { mergeSuite } from './testing/merge-suite.ts';
@@ -10,7 +11,6 @@ import {
   createTestImageStore,
   overlayUnavailableReason,
 } from './testing/overlay-test-kit.ts';
-import { skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 

@@ -2,14 +2,14 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
+import { TarReader } from '../../../../core/archive/tar-reader.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { CommandRunner } from '../../runtime/command-runner.ts';
 import { decompress } from './decompress.ts';
 import { LayerRewriter, type RewriterOptions } from './layer-rewriter.ts';
 import type { DirectoryNode } from './layer-tree.ts';
 import { TarExtraction } from './tar-extraction.ts';
-import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
-import { TarReader } from '../../../../core/archive/tar-reader.ts';
 
 export interface LayerLimits {
   /** Bytes of one layer's archive, unpacked. */

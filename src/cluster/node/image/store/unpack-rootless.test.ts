@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe } from 'vitest';
+import { skipFor } from '../../runtime/skip-reasons.fixture.ts';
 import { attributeSuite } from './testing/attribute-suite.ts';
 import { mergeSuite } from './testing/merge-suite.ts';
 import {
@@ -10,7 +11,6 @@ import {
   SINGLE_USER,
   type TestImageStore,
 } from './testing/overlay-test-kit.ts';
-import { skipFor } from '../../runtime/skip-reasons.fixture.ts';
 
 /** An unused UID, so that no existing file or process interferes. */
 const ORDINARY_USER = 61_234;

@@ -12,27 +12,27 @@ import { dirname, join, normalize } from 'node:path';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { addressPool } from '../address-pool.ts';
-import { addressPlan } from '../cluster-network.ts';
-import { connectTo } from '../connect-to.ts';
 import { installSyscallRunner } from '../caller-file.ts';
 import type { SyscallList } from '../calls/call-list.ts';
 import { setUserAndGroups } from '../calls/processes.ts';
+import { addressPlan } from '../cluster-network.ts';
 import { commandRunner } from '../command-runner.ts';
+import { connectTo } from '../connect-to.ts';
 import { environmentOf, searchPath } from '../environment.ts';
 import { findExecutable } from '../find-executable.ts';
-import { RootView } from '../root-view.ts';
-import { pidsWithVariable } from './marked-processes.ts';
-import { resolverVariables } from './resolver-variables.ts';
-import { writePodPrograms } from './pod-programs.ts';
-import { withVolumePaths } from './volume-paths.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
 import { descendantPids, isAlive, sendSignal, type ProcessIdentity } from '../process-identity.ts';
-import { runningPods, type ContainerRecord } from '../records.ts';
-import type { ContainerConfig, ContainerRuntime, RuntimeAbilities } from '../runtime.ts';
 import type { ProcessPlan } from '../process-plan.ts';
+import { runningPods, type ContainerRecord } from '../records.ts';
+import { RootView } from '../root-view.ts';
 import type { ExecRequest, RuntimeDriver } from '../runtime-driver.ts';
+import type { ContainerConfig, ContainerRuntime, RuntimeAbilities } from '../runtime.ts';
 import type { ContainerPlan } from '../shim.ts';
 import { holdLoopbackNetwork } from './loopback-network.ts';
+import { pidsWithVariable } from './marked-processes.ts';
+import { writePodPrograms } from './pod-programs.ts';
+import { resolverVariables } from './resolver-variables.ts';
+import { withVolumePaths } from './volume-paths.ts';
 
 export interface ProcessRuntimeOptions extends PodRuntimeOptions {
   /** The loopback network that the cluster has reserved. */

@@ -14,11 +14,11 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { isAlive, processStat, readIdentity, sendSignal } from '../process-identity.ts';
 import { sleep, systemClock } from '../../../../core/base/clock.ts';
+import { skipWithout } from '../needs-tools.fixture.ts';
+import { isAlive, processStat, readIdentity, sendSignal } from '../process-identity.ts';
 import type { ContainerStatus, PodSandbox } from '../runtime.ts';
 import { logText, temporaryDirectory, waitFor } from '../testing/runtime-test-kit.ts';
-import { skipWithout } from '../needs-tools.fixture.ts';
 import {
   clusterNamespaceCommand,
   clusterNamespaceHolder,

@@ -22,8 +22,8 @@ import {
   sendSignal,
   type ProcessIdentity,
 } from '../process-identity.ts';
-import { hasEnoughUids, type SandboxAbilities } from './probe-sandbox.ts';
 import { formatFstab, hostMounts, lockedOptions } from './fstab.ts';
+import { hasEnoughUids, type SandboxAbilities } from './probe-sandbox.ts';
 
 /** Inside the namespace: device files for pods. */
 export const DEV_MOUNT = '/run/ordinal/dev';

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { installSyscallRunner } from '../caller-file.ts';
 import { addressPlan, KUBERNETES_SERVICE_ADDRESS } from '../cluster-network.ts';
 import { commandRunner, type CommandRunner } from '../command-runner.ts';
 import type { PodRecord } from '../records.ts';
@@ -15,7 +16,6 @@ import {
 } from './cluster-namespace.ts';
 import { partitionedKubeletAddress, partitionNodePods, healNodePartition } from './cut-off.ts';
 import { createPodNamespaces, podNamespaces } from './pod-network.ts';
-import { installSyscallRunner } from '../caller-file.ts';
 import { probeSandbox } from './probe-sandbox.ts';
 
 const plan = addressPlan('10.250.0.0/16');

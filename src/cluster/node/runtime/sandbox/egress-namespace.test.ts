@@ -14,7 +14,6 @@ import {
   enterClusterNamespace,
   removeClusterNamespace,
 } from './cluster-namespace.ts';
-import { probeSandbox } from './probe-sandbox.ts';
 import {
   createEgressNamespace,
   routeToEgress,
@@ -22,6 +21,7 @@ import {
   VXLAN_SETTINGS,
 } from './egress-namespace.ts';
 import { namespaceSockets } from './namespace-sockets.ts';
+import { probeSandbox } from './probe-sandbox.ts';
 
 const { refusal, rootless } = await probeSandbox();
 const OUTSIDE = '198.51.100.7';

@@ -2,9 +2,9 @@
 // socket that keeps sending would go to the same pod even after that pod is gone.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { installSyscallRunner } from '../caller-file.ts';
 import { SyscallList } from '../calls/call-list.ts';
 import { attribute, openNetlink, PROTOCOL, tryMessage } from '../calls/netlink.ts';
-import { installSyscallRunner } from '../caller-file.ts';
 import type { CommandRunner } from '../command-runner.ts';
 
 /** From nfnetlink.h and nfnetlink_conntrack.h. */

@@ -3,8 +3,8 @@
 // container unless it finds one, prints one JSON line and stays. With a third argument it makes and
 // removes pods without end after a line "started".
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { createServer } from 'node:net';
+import { join } from 'node:path';
 import { DNS_SERVICE_ADDRESS } from '../cluster-network.ts';
 import { podConfig, shellContainer, TEST_SERVICES } from '../testing/runtime-test-kit.ts';
 import { probeSandbox } from './probe-sandbox.ts';

@@ -5,24 +5,25 @@ import { join } from 'node:path';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { addressPool } from '../address-pool.ts';
-import { BRIDGE_NAME, POD_NETWORK_PREFIX_LENGTH } from '../cluster-network.ts';
 import { canExecute, installSyscallRunner } from '../caller-file.ts';
 import type { SyscallList } from '../calls/call-list.ts';
 import { CLONE, OPEN } from '../calls/linux-calls.ts';
 import { close, open, writeText } from '../calls/processes.ts';
+import { BRIDGE_NAME, POD_NETWORK_PREFIX_LENGTH } from '../cluster-network.ts';
 import { commandRunner, runOrThrow, type CommandRunner } from '../command-runner.ts';
+import { connectTo } from '../connect-to.ts';
 import { environmentOf, searchPath } from '../environment.ts';
+import { findExecutable } from '../find-executable.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
 import { allPids, sendSignal } from '../process-identity.ts';
+import { joinNamespace, type ProcessPlan } from '../process-plan.ts';
 import { podDirectory, type ContainerRecord, type PodRecord } from '../records.ts';
 import { RootView } from '../root-view.ts';
-import { shellRunner } from '../shell-runner.ts';
-import type { ContainerConfig, ContainerRuntime } from '../runtime.ts';
-import { joinNamespace, type ProcessPlan } from '../process-plan.ts';
 import type { ExecRequest, RuntimeDriver } from '../runtime-driver.ts';
+import type { ContainerConfig, ContainerRuntime } from '../runtime.ts';
+import { shellRunner } from '../shell-runner.ts';
 import { MOUNTS_DESCRIPTOR, type ContainerPlan } from '../shim.ts';
 import { capabilitiesOfMask } from './capabilities.ts';
-import { connectTo } from '../connect-to.ts';
 import { createCgroups, memoryInUse, moveIntoCgroups, oomKilled, removeCgroups } from './cgroup.ts';
 import {
   WRITABLE_LAYERS_MOUNT,
@@ -32,19 +33,20 @@ import {
   deviceTemplate,
 } from './cluster-namespace.ts';
 import { prepareContainerRoot } from './container-root.ts';
+import { untilEgressExists } from './egress-namespace.ts';
 import { cachedHostMounts } from './fstab.ts';
-import { findExecutable } from '../find-executable.ts';
 import { hideFiles } from './hidden-files.ts';
 import { identityFiles } from './identity-files.ts';
 import { changeRoot, mountAll, shareMounts } from './mount-calls.ts';
 import { ensureNodeNetwork } from './node-network.ts';
-import { podDialers } from './pod-dialer.ts';
 import {
   becomePodRoot,
   createUserNamespace,
   hostUidOfPodRoot,
   userNamespaceFile,
 } from './own-users.ts';
+import { pauseProcess, pidNamespaceFor, startPause } from './pid-namespace.ts';
+import { podDialers } from './pod-dialer.ts';
 import {
   createPodNamespaces,
   listPodNamespaces,
@@ -54,10 +56,8 @@ import {
   type SyscallRunnerContext,
 } from './pod-network.ts';
 import type { SandboxAbilities } from './probe-sandbox.ts';
-import { pauseProcess, pidNamespaceFor, startPause } from './pid-namespace.ts';
 import type { ContainerRootOptions } from './root-draft.ts';
 import { becomeUser, needsUserNamespace } from './user-calls.ts';
-import { untilEgressExists } from './egress-namespace.ts';
 
 export interface SandboxRuntimeOptions extends PodRuntimeOptions {
   /** 0 to 255: chooses the pod network (cluster-network.ts). */

@@ -1,11 +1,11 @@
 // The texts that the sandbox hands to other programs.
 import { expect, test } from 'vitest';
-import { parseIdentity } from '../process-identity.ts';
 import { homeDirectory } from '../environment.ts';
+import { parseIdentity } from '../process-identity.ts';
+import { podConfig } from '../testing/runtime-test-kit.ts';
 import { capabilitiesOfMask, containerCapabilities } from './capabilities.ts';
 import { formatFstab, lockedOptions } from './fstab.ts';
 import { groupFile, hostsFile, passwdFile, resolvConf } from './identity-files.ts';
-import { podConfig } from '../testing/runtime-test-kit.ts';
 
 test('parseIdentity() handles spaces and parentheses in the command name, and rejects incomplete lines', () => {
   const fields = Array.from({ length: 50 }, (_, index) => index + 3);

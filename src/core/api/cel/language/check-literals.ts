@@ -1,10 +1,8 @@
 // The checks that follow type checking: invalid literal arguments, and list and map literals with
 // mixed types.
 import type { CelFault } from './faults.ts';
-import { childrenOf } from './node.ts';
-import type { CallNode, CelNode, ListNode, MapNode } from './node.ts';
-import { DYN, isSameType, showType, unwrapOptional } from './types.ts';
-import type { CelType } from './types.ts';
+import { childrenOf, type CallNode, type CelNode, type ListNode, type MapNode } from './node.ts';
+import { DYN, isSameType, showType, unwrapOptional, type CelType } from './types.ts';
 import { CelRunError } from './values.ts';
 
 /** Functions whose literal arguments are validated at compile time. */

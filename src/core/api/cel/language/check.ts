@@ -1,21 +1,19 @@
 // The CEL type checker, which follows upstream's.
-import type { CelFault } from './faults.ts';
 import type { FunctionTable, Overload } from './declarations.ts';
-import { qualifiedName } from './node.ts';
-import type {
-  CallNode,
-  CelNode,
-  FoldNode,
-  ListNode,
-  MapNode,
-  SelectNode,
-  StructNode,
+import type { CelFault } from './faults.ts';
+import {
+  qualifiedName,
+  type CallNode,
+  type CelNode,
+  type FoldNode,
+  type ListNode,
+  type MapNode,
+  type SelectNode,
+  type StructNode,
 } from './node.ts';
 import * as t from './types.ts';
-import { showType, unwrapOptional } from './types.ts';
-import type { CelType } from './types.ts';
-import { unifyTypes, unifyTypeLists, mostGeneral, substitute } from './unify.ts';
-import type { TypeBindings } from './unify.ts';
+import { showType, unwrapOptional, type CelType } from './types.ts';
+import { mostGeneral, substitute, unifyTypeLists, unifyTypes, type TypeBindings } from './unify.ts';
 
 /** The functions, variables and structs that an expression may use. */
 export interface Declarations {

@@ -5,8 +5,7 @@ import {
   selectorCost,
   STRING_COST_FACTOR,
 } from './call-cost.ts';
-import { add, exactRange, scaled, times, union } from './range.ts';
-import type { Range } from './range.ts';
+import { add, exactRange, scaled, times, union, type Range } from './range.ts';
 import type { CelType } from './types.ts';
 
 /** A value that a call is given. */

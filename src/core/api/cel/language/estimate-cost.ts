@@ -1,14 +1,17 @@
 // Estimates the worst-case cost of an expression (API-1010). It follows upstream step by step,
 // because the result decides which CRDs are accepted.
-import { estimateCall } from './estimate-call.ts';
-import type { Operand } from './estimate-call.ts';
-import { childrenOf } from './node.ts';
-import type { CallNode, CelNode, FoldNode, ListNode, MapNode } from './node.ts';
+import { estimateCall, type Operand } from './estimate-call.ts';
 import { ACCUMULATOR } from './macros.ts';
-import { add, exactRange, times, union, UNBOUNDED_RANGE } from './range.ts';
-import type { Range } from './range.ts';
-import { DYN } from './types.ts';
-import type { CelType } from './types.ts';
+import {
+  childrenOf,
+  type CallNode,
+  type CelNode,
+  type FoldNode,
+  type ListNode,
+  type MapNode,
+} from './node.ts';
+import { add, exactRange, times, UNBOUNDED_RANGE, union, type Range } from './range.ts';
+import { DYN, type CelType } from './types.ts';
 
 /** A path to a part of a variable: `['self', 'list', '@items']`. */
 export type Path = readonly string[];

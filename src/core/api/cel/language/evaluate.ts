@@ -3,10 +3,26 @@
 import { callCost } from './call-cost.ts';
 import { TYPE_NAMES } from './check.ts';
 import type { FunctionTable, Overload } from './declarations.ts';
-import type { CallNode, CelNode, FoldNode, ListNode, MapNode, StructNode } from './node.ts';
-import { childrenOf } from './node.ts';
-import { CelMap, CelOptional, CelRunError, CelTypeValue, EntryMap } from './values.ts';
-import { CelUint, isNumeric, isOfType, LazyMap } from './values.ts';
+import {
+  childrenOf,
+  type CallNode,
+  type CelNode,
+  type FoldNode,
+  type ListNode,
+  type MapNode,
+  type StructNode,
+} from './node.ts';
+import {
+  CelMap,
+  CelOptional,
+  CelRunError,
+  CelTypeValue,
+  CelUint,
+  EntryMap,
+  isNumeric,
+  isOfType,
+  LazyMap,
+} from './values.ts';
 
 const LIST_COST = 10;
 const MAP_COST = 30;

@@ -1,8 +1,7 @@
 // Expands CEL macros during parsing, into the same nodes as upstream, so that costs match.
 import type { CelFault } from './faults.ts';
 import type { CelNode, FoldNode } from './node.ts';
-import { BOOL, INT } from './types.ts';
-import type { CelType } from './types.ts';
+import { BOOL, INT, type CelType } from './types.ts';
 
 /** Name of the accumulator of the macros of lists and maps. */
 export const ACCUMULATOR = '@result';

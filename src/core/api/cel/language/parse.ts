@@ -1,9 +1,7 @@
 // A recursive descent parser for CEL.
 import type { CelFault } from './faults.ts';
-import { expandMacro, MacroFault } from './macros.ts';
-import type { ExtraMacros } from './macros.ts';
-import { childrenOf } from './node.ts';
-import type { CelNode } from './node.ts';
+import { expandMacro, MacroFault, type ExtraMacros } from './macros.ts';
+import { childrenOf, type CelNode } from './node.ts';
 import {
   EXPECTED_EXPRESSION_TOKENS,
   EXPECTED_EXPRESSION_OR_END_TOKENS,
@@ -11,10 +9,8 @@ import {
   startsOperand,
   TokenReader,
 } from './token-reader.ts';
-import { tokenize } from './tokenize.ts';
-import type { Token } from './tokenize.ts';
-import { BOOL, BYTES, DOUBLE, INT, NULL, STRING, UINT } from './types.ts';
-import type { CelType } from './types.ts';
+import { tokenize, type Token } from './tokenize.ts';
+import { BOOL, BYTES, DOUBLE, INT, NULL, STRING, UINT, type CelType } from './types.ts';
 import { unquoteBytes, unquoteText } from './unquote.ts';
 import { CelUint, INT_MAX, INT_MIN, UINT_MAX } from './values.ts';
 

@@ -1,6 +1,5 @@
 // Type assignability and the unification of type parameters, as in upstream's checker.
-import { DYN, isSameType, NULL } from './types.ts';
-import type { CelType } from './types.ts';
+import { DYN, isSameType, NULL, type CelType } from './types.ts';
 
 /** The bindings of type parameters, by name. */
 export type TypeBindings = Map<string, CelType>;

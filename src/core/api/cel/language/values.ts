@@ -12,9 +12,13 @@ import {
   mapOf,
   NULL,
   optionalOf,
+  STRING,
+  structOf,
+  TIMESTAMP,
+  typeOf,
+  UINT,
+  type CelType,
 } from './types.ts';
-import { STRING, structOf, TIMESTAMP, typeOf, UINT } from './types.ts';
-import type { CelType } from './types.ts';
 
 export const INT_MIN = -(2n ** 63n);
 export const INT_MAX = 2n ** 63n - 1n;

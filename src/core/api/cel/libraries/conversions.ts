@@ -1,7 +1,13 @@
 // Type conversions such as int(), string() and duration().
 import type { CelHandler, Declaration } from '../language/declarations.ts';
-import { CelRunError, CelTypeValue, CelUint, typeOfValue } from '../language/values.ts';
-import type { CelDuration, CelTimestamp } from '../language/values.ts';
+import {
+  CelRunError,
+  CelTypeValue,
+  CelUint,
+  typeOfValue,
+  type CelDuration,
+  type CelTimestamp,
+} from '../language/values.ts';
 import { checkedDuration, checkedInt, checkedTimestamp, checkedUint } from './operators.ts';
 import { durationText, readDuration, readTimestamp, timestampText } from './times.ts';
 

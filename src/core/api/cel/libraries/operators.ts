@@ -1,8 +1,8 @@
 // Operators of CEL, and size().
 import type { CelHandler, Declaration } from '../language/declarations.ts';
 import {
-  celEqual,
   CelDuration,
+  celEqual,
   CelRunError,
   CelTimestamp,
   CelUint,
@@ -12,8 +12,9 @@ import {
   isNumeric,
   KeyedList,
   UINT_MAX,
+  type CelMap,
+  type EntryMap,
 } from '../language/values.ts';
-import type { CelMap, EntryMap } from '../language/values.ts';
 
 /** Returns the value, or throws CelRunError if it overflows int64. */
 export function checkedInt(value: bigint): bigint {

@@ -1,6 +1,5 @@
 // Regular expressions, in linear time.
-import { compilePattern, PatternError } from '../../meta/pattern.ts';
-import type { Pattern } from '../../meta/pattern.ts';
+import { compilePattern, PatternError, type Pattern } from '../../meta/pattern.ts';
 import type { Declaration } from '../language/declarations.ts';
 import { CelRunError } from '../language/values.ts';
 

@@ -7,8 +7,8 @@ import {
   quantityToNumber,
   subtractQuantities,
   wholeQuantity,
+  type Quantity,
 } from '../../meta/quantity.ts';
-import type { Quantity } from '../../meta/quantity.ts';
 import type { Declaration } from '../language/declarations.ts';
 import { structOf } from '../language/types.ts';
 import { CelObject, CelRunError } from '../language/values.ts';

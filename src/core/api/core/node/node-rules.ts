@@ -1,7 +1,7 @@
 // The API server's rules for nodes.
-import { addAll } from '../../meta/add-all.ts';
-import type { Node, StatusCause } from '../../generated/types.ts';
 import { defineKind } from '../../define-kind.ts';
+import type { Node, StatusCause } from '../../generated/types.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   GoStruct,
   duplicate,
@@ -10,16 +10,15 @@ import {
   invalidValue,
 } from '../../meta/field-errors.ts';
 import { semanticEqual } from '../../meta/json-equal.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank, sortedEntries } from '../field-rules.ts';
-import { isDualStack, validateCidr } from '../service/ip-validation.ts';
+import { isBlank, sortedEntries, type Causes } from '../field-rules.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../object-meta-validation.ts';
-import { validateQuantity } from '../resource-validation.ts';
 import { validateTaints } from '../pod/toleration-validation.ts';
+import { validateQuantity } from '../resource-validation.ts';
+import { isDualStack, validateCidr } from '../service/ip-validation.ts';
 
 /** Upstream reports taints under the metadata. */
 const TAINTS = fieldPath('metadata', 'taints');

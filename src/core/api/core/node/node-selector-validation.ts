@@ -1,16 +1,20 @@
 // Node selectors: in affinities of pods and of persistent volumes.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   NodeSelector,
   NodeSelectorRequirement,
   NodeSelectorTerm,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { forbidden, invalidForEach, invalidValue, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import {
+  forbidden,
+  invalidForEach,
+  invalidValue,
+  required,
+  type FieldPath,
+} from '../../meta/field-errors.ts';
 import { validateLabelValue } from '../../meta/names.ts';
-import type { Causes } from '../field-rules.ts';
-import { dnsSubdomain, qualifiedName } from '../field-rules.ts';
+import { dnsSubdomain, qualifiedName, type Causes } from '../field-rules.ts';
 
 /** Validates a node selector, which needs at least one term. */
 export function validateNodeSelector(selector: NodeSelector, path: FieldPath): Causes {

@@ -1,5 +1,4 @@
 // Affinities of pods to nodes and to each other.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   Affinity,
   LabelSelector,
@@ -8,11 +7,10 @@ import type {
   PodAffinityTerm,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { forbidden, invalidValue, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { forbidden, invalidValue, required, type FieldPath } from '../../meta/field-errors.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
-import type { Causes } from '../field-rules.ts';
-import { dnsLabel, qualifiedName } from '../field-rules.ts';
+import { dnsLabel, qualifiedName, type Causes } from '../field-rules.ts';
 import { validateNodeSelector, validateNodeTerm } from '../node/node-selector-validation.ts';
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';

@@ -1,16 +1,15 @@
 // Seccomp and AppArmor profiles that are set in both annotations and fields. In a new object, the
 // two must agree.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   AppArmorProfile,
   PodSpec,
   SeccompProfile,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { forbidden } from '../../meta/field-errors.ts';
-import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX } from './app-armor.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { forbidden, type FieldPath } from '../../meta/field-errors.ts';
 import type { Causes } from '../field-rules.ts';
+import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX } from './app-armor.ts';
 import { locatedContainers } from './located-containers.ts';
 
 const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';

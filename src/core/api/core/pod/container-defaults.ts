@@ -7,8 +7,8 @@ import type {
   Probe,
   ResourceRequirements,
 } from '../../generated/types.ts';
-import { milliRoundedQuantity } from '../resource-list.ts';
 import { isBlank } from '../field-rules.ts';
+import { milliRoundedQuantity } from '../resource-list.ts';
 import { defaultPullPolicy } from './image-reference.ts';
 
 /** Fills the defaults of a container in place. */

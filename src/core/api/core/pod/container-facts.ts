@@ -1,6 +1,6 @@
 // Upstream type metadata for containers that the client package lacks.
-import { LINUX_SIGNALS } from './stop-signals.ts';
 import type { GroupFacts } from '../../group-facts.ts';
+import { LINUX_SIGNALS } from './stop-signals.ts';
 
 const APP_ARMOR_PROFILE_TYPES = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];

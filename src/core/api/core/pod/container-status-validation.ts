@@ -1,5 +1,4 @@
 // Validates the container statuses and resource claim statuses of a pod.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   Container,
   ContainerStatus,
@@ -11,7 +10,7 @@ import type {
   VolumeMountStatus,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
@@ -21,11 +20,11 @@ import {
   notSupported,
   required,
   tooLong,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { validateRange } from '../../meta/names.ts';
-import type { Causes } from '../field-rules.ts';
+import { dnsLabel, dnsSubdomain, isBlank, type Causes } from '../field-rules.ts';
 import { firstByName } from '../first-by-name.ts';
-import { dnsLabel, dnsSubdomain, isBlank } from '../field-rules.ts';
 
 const STATUS = fieldPath('status');
 const LISTS = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;

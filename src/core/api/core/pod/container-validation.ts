@@ -1,5 +1,4 @@
 // Validates containers, init containers and ephemeral containers.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   Container,
   ContainerPort,
@@ -8,7 +7,7 @@ import type {
   PodSpec,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   duplicate,
   forbidden,
@@ -17,14 +16,21 @@ import {
   notFound,
   notSupported,
   required,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { validatePortName } from '../../meta/names.ts';
+import {
+  dnsLabel,
+  isBlank,
+  portNumber,
+  requiredOneOf,
+  requiredText,
+  type Causes,
+} from '../field-rules.ts';
+import { validateContainerResources } from '../resource-validation.ts';
 import { validateEnv, validateEnvFrom } from './env-validation.ts';
-import type { Causes } from '../field-rules.ts';
-import { dnsLabel, isBlank, portNumber, requiredOneOf, requiredText } from '../field-rules.ts';
 import { validateMountsAndDevices, type VolumesByName } from './mount-validation.ts';
 import { forbidProbesAndLifecycle, validateLifecycle, validateProbes } from './probe-validation.ts';
-import { validateContainerResources } from '../resource-validation.ts';
 import { validateInitRestartPolicy, validateRestartPolicy } from './restart-policy-validation.ts';
 import { validateSecurityContext } from './security-context-validation.ts';
 

@@ -1,8 +1,8 @@
 // Drops the fields of pods and templates whose feature gates are off. As upstream, a field is kept
 // if the stored object already uses it.
+import { gateEnabled } from '../../feature-gates.ts';
 import type { PodSpec, PodTemplateSpec, VolumeProjection } from '../../generated/types.ts';
 import type { RuleContext } from '../../kind-rules.ts';
-import { gateEnabled } from '../../feature-gates.ts';
 
 /** As dropDisabledFields, for the template of a workload. */
 export function dropDisabledTemplateFields(

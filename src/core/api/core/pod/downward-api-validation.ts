@@ -1,15 +1,13 @@
 // References from a pod to its own fields and resources.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   ObjectFieldSelector,
   ResourceFieldSelector,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { invalidValue, notSupported, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { invalidValue, notSupported, required, type FieldPath } from '../../meta/field-errors.ts';
 import { parseQuantity, quantitySign } from '../../meta/quantity.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank, qualifiedName } from '../field-rules.ts';
+import { isBlank, qualifiedName, type Causes } from '../field-rules.ts';
 
 /** All field paths that upstream can convert. Each use supports only a subset. */
 const KNOWN_FIELDS = new Set([

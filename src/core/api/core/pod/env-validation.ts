@@ -1,5 +1,4 @@
 // Environment variables of containers: names, values and their sources.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   ConfigMapKeySelector,
   EnvFromSource,
@@ -8,14 +7,13 @@ import type {
   FileKeySelector,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { invalidForEach, invalidValue, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { invalidForEach, invalidValue, required, type FieldPath } from '../../meta/field-errors.ts';
 import { validateConfigMapKey, validateRelaxedEnvVarName } from '../../meta/names.ts';
-import { validateFieldRef, validateResourceFieldRef } from './downward-api-validation.ts';
-import type { Causes } from '../field-rules.ts';
-import { dnsLabel, isBlank, requiredText } from '../field-rules.ts';
+import { dnsLabel, isBlank, requiredText, type Causes } from '../field-rules.ts';
 import { subdomainName } from '../object-meta-validation.ts';
 import { validateNoBacksteps } from '../path-validation.ts';
+import { validateFieldRef, validateResourceFieldRef } from './downward-api-validation.ts';
 
 const FIELDS: readonly string[] = [
   'metadata.name',

@@ -1,5 +1,4 @@
 // Volume mounts and volume devices of containers.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   Container,
   Volume,
@@ -7,16 +6,16 @@ import type {
   VolumeMount,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   forbidden,
   invalidValue,
   notFound,
   notSupported,
   required,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank } from '../field-rules.ts';
+import { isBlank, type Causes } from '../field-rules.ts';
 import { validateDescendingPath } from '../path-validation.ts';
 
 /** The valid volumes of the pod by name. */

@@ -1,14 +1,12 @@
 // Annotations of pods and templates that mean something to the API.
-import { addAll } from '../../meta/add-all.ts';
 import type { PodSpec, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { forbidden, invalidValue } from '../../meta/field-errors.ts';
-import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX } from './app-armor.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank, sortedEntries } from '../field-rules.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { forbidden, invalidValue, type FieldPath } from '../../meta/field-errors.ts';
 import { goQuote } from '../../meta/go-quote.ts';
-import { MIRROR_POD_ANNOTATION } from './mirror-pod.ts';
+import { isBlank, sortedEntries, type Causes } from '../field-rules.ts';
 import { validateDescendingPath } from '../path-validation.ts';
+import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX } from './app-armor.ts';
+import { MIRROR_POD_ANNOTATION } from './mirror-pod.ts';
 
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 

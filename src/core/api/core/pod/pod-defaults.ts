@@ -1,10 +1,10 @@
 // Defaults of pods and pod templates (API-923). What admission fills (service account, priority,
 // tolerations) is not here.
 import type { Container, Pod, PodSpec, PodTemplateSpec } from '../../generated/types.ts';
-import { defaultContainer, defaultResources, requestsFromLimits } from './container-defaults.ts';
 import { isBlank } from '../field-rules.ts';
-import { defaultPodLevelResources } from './pod-resources.ts';
 import { defaultVolume } from '../volume/volume-defaults.ts';
+import { defaultContainer, defaultResources, requestsFromLimits } from './container-defaults.ts';
+import { defaultPodLevelResources } from './pod-resources.ts';
 
 /** Fills the defaults of the template of a workload in place. */
 export function templateDefaults(template: PodTemplateSpec): void {

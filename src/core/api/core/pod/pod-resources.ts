@@ -1,8 +1,13 @@
 // What the resources of a pod's containers add up to: pod-level defaults and the QoS class.
 import type { Pod, PodSpec } from '../../generated/types.ts';
 import { compareQuantities, parseQuantity, quantitySign } from '../../meta/quantity.ts';
-import type { ResourceList } from '../resource-list.ts';
-import { addResources, isHugePages, isOvercommitAllowed, maxResources } from '../resource-list.ts';
+import {
+  addResources,
+  isHugePages,
+  isOvercommitAllowed,
+  maxResources,
+  type ResourceList,
+} from '../resource-list.ts';
 
 type Side = 'requests' | 'limits';
 

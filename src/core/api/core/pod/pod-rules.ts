@@ -1,11 +1,11 @@
 // The API server's rules for pods.
-import type { LabelSelector, Pod, PodAffinityTerm } from '../../generated/types.ts';
 import { defineKind, specDiffers } from '../../define-kind.ts';
+import type { LabelSelector, Pod, PodAffinityTerm } from '../../generated/types.ts';
 import { fieldPath } from '../../meta/field-errors.ts';
+import { subdomainName } from '../object-meta-validation.ts';
+import { ipWarnings } from '../service/ip-warnings.ts';
 import { fillAppArmorProfiles } from './app-armor.ts';
 import { dropDisabledFields } from './disabled-fields.ts';
-import { ipWarnings } from '../service/ip-warnings.ts';
-import { subdomainName } from '../object-meta-validation.ts';
 import { podDefaults, syncPodIps, syncServiceAccount } from './pod-defaults.ts';
 import { podQosClass } from './pod-resources.ts';
 import { validatePodStatus } from './pod-status-validation.ts';

@@ -1,6 +1,5 @@
 // Validates the spec of a pod or template as a whole. Other files validate its parts. The checks
 // run in upstream's order, so that errors are listed in the same order.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   PodDNSConfig,
   PodResourceClaim,
@@ -8,7 +7,7 @@ import type {
   Volume,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   duplicate,
   forbidden,
@@ -18,24 +17,31 @@ import {
   notSupported,
   required,
   tooLong,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { validateDns1123SubdomainWithUnderscore, validateRange } from '../../meta/names.ts';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  isBlank,
+  qualifiedName,
+  requiredOneOf,
+  type Causes,
+} from '../field-rules.ts';
+import { validateContainerResources, validatePodResources } from '../resource-validation.ts';
+import { validateIp } from '../service/ip-validation.ts';
+import { validateVolumes, type VolumeOwner } from '../volume/volume-validation.ts';
 import { validateAffinity } from './affinity-validation.ts';
 import {
   validateAllContainers,
   validateHostNetworkPorts,
   validatePodRestartPolicy,
 } from './container-validation.ts';
-import type { Causes } from '../field-rules.ts';
-import { dnsLabel, dnsSubdomain, isBlank, qualifiedName, requiredOneOf } from '../field-rules.ts';
-import { validateIp } from '../service/ip-validation.ts';
 import { locatedContainers } from './located-containers.ts';
-import { validateContainerResources, validatePodResources } from '../resource-validation.ts';
 import { validatePodSecurityContext } from './security-context-validation.ts';
 import { validateTolerations } from './toleration-validation.ts';
 import { validateTopologySpread } from './topology-spread-validation.ts';
-import { validateVolumes, type VolumeOwner } from '../volume/volume-validation.ts';
 import { validateHostProcess } from './windows-options-validation.ts';
 import { forbidLinuxOptions, forbidWindowsOptions } from './windows-validation.ts';
 

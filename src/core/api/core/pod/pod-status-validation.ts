@@ -1,5 +1,4 @@
 // Validation of the status of pods.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   Container,
   ContainerStatus,
@@ -8,14 +7,13 @@ import type {
   PodStatus,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { fieldPath, forbidden, invalidValue } from '../../meta/field-errors.ts';
-import { validateClaimStatuses, validateContainerStatuses } from './container-status-validation.ts';
-import type { Causes } from '../field-rules.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { fieldPath, forbidden, invalidValue, type FieldPath } from '../../meta/field-errors.ts';
+import { dnsSubdomain, immutable, isBlank, qualifiedName, type Causes } from '../field-rules.ts';
 import { firstByName } from '../first-by-name.ts';
-import { dnsSubdomain, immutable, isBlank, qualifiedName } from '../field-rules.ts';
-import { isDualStack, validateIp } from '../service/ip-validation.ts';
 import { validateMetadataUpdate } from '../object-meta-validation.ts';
+import { isDualStack, validateIp } from '../service/ip-validation.ts';
+import { validateClaimStatuses, validateContainerStatuses } from './container-status-validation.ts';
 import {
   validatePodAnnotations,
   validatePodAnnotationUpdate,

@@ -1,12 +1,11 @@
 // Pod templates of workloads.
-import { addAll } from '../../meta/add-all.ts';
 import type { PodTemplateSpec, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { forbidden } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { forbidden, type FieldPath } from '../../meta/field-errors.ts';
 import { validateLabels } from '../../meta/labels.ts';
-import { validateAnnotatedProfiles } from './annotated-profiles.ts';
 import type { Causes } from '../field-rules.ts';
 import { validateAnnotations } from '../object-meta-validation.ts';
+import { validateAnnotatedProfiles } from './annotated-profiles.ts';
 import { validatePodAnnotations } from './pod-annotation-validation.ts';
 import { validatePodSpec } from './pod-spec-validation.ts';
 

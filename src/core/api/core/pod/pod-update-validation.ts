@@ -1,5 +1,4 @@
 // What may change in a pod (API-925): its images, tolerations and little else.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   Affinity,
   Container,
@@ -9,27 +8,27 @@ import type {
   PodSpec,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
   invalidForEach,
   invalidValue,
   required,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { decodedEqual, semanticEqual } from '../../meta/json-equal.ts';
 import { validateRange } from '../../meta/names.ts';
-import { validateImageWhitespace } from './container-validation.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank } from '../field-rules.ts';
+import { isBlank, type Causes } from '../field-rules.ts';
 import { asInternalGoTerm } from '../node/node-selector-validation.ts';
 import { validateMetadataUpdate } from '../object-meta-validation.ts';
+import { specDiff } from '../spec-diff.ts';
+import { validateImageWhitespace } from './container-validation.ts';
 import {
   validatePodAnnotations,
   validatePodAnnotationUpdate,
 } from './pod-annotation-validation.ts';
 import { validateMetadataAndSpec, validatePodMetadata } from './pod-validation.ts';
-import { specDiff } from '../spec-diff.ts';
 import { validateOnlyAddedTolerations } from './toleration-validation.ts';
 
 const SPEC = fieldPath('spec');

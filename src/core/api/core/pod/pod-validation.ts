@@ -1,12 +1,11 @@
 // Validation of new pods.
-import { addAll } from '../../meta/add-all.ts';
 import type { Pod, PodSpec, StatusCause } from '../../generated/types.ts';
+import { addAll } from '../../meta/add-all.ts';
 import { fieldPath, forbidden } from '../../meta/field-errors.ts';
+import { isBlank, type Causes } from '../field-rules.ts';
+import { subdomainName, validateMetadata } from '../object-meta-validation.ts';
 import { validateAnnotatedProfiles } from './annotated-profiles.ts';
 import { validateImageWhitespace } from './container-validation.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank } from '../field-rules.ts';
-import { subdomainName, validateMetadata } from '../object-meta-validation.ts';
 import { validatePodAnnotations } from './pod-annotation-validation.ts';
 import { validatePodSpec } from './pod-spec-validation.ts';
 

@@ -1,12 +1,13 @@
 // Warnings about settings in pods and pod templates that are valid but probably mistakes.
-import { addAll } from '../../meta/add-all.ts';
 import type { ContainerPort, Pod, PodSpec, PodTemplateSpec } from '../../generated/types.ts';
+import { addAll } from '../../meta/add-all.ts';
 import { fieldPath, type FieldPath } from '../../meta/field-errors.ts';
 import { goQuote } from '../../meta/go-quote.ts';
 import { validateDns1123Label } from '../../meta/names.ts';
-import { appArmorWarnings } from './app-armor.ts';
 import { isBlank } from '../field-rules.ts';
 import { ipWarnings } from '../service/ip-warnings.ts';
+import { fractionWarnings, volumeWarnings } from '../volume/volume-warnings.ts';
+import { appArmorWarnings } from './app-armor.ts';
 import { locatedContainers, type LocatedContainer } from './located-containers.ts';
 import {
   nodeAffinityWarnings,
@@ -14,7 +15,6 @@ import {
   podAffinityWarnings,
   spreadWarnings,
 } from './scheduling-warnings.ts';
-import { fractionWarnings, volumeWarnings } from '../volume/volume-warnings.ts';
 
 type Warnings = readonly string[];
 

@@ -1,5 +1,4 @@
 // Probes and lifecycle hooks of containers.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   ExecAction,
   GRPCAction,
@@ -11,17 +10,23 @@ import type {
   TCPSocketAction,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   forbidden,
   invalidForEach,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { validateHttpHeaderName } from '../../meta/names.ts';
-import type { Causes } from '../field-rules.ts';
-import { nonNegative, portNumber, portNumberOrName, requiredText } from '../field-rules.ts';
+import {
+  nonNegative,
+  portNumber,
+  portNumberOrName,
+  requiredText,
+  type Causes,
+} from '../field-rules.ts';
 import { LINUX_SIGNALS, WINDOWS_SIGNALS } from './stop-signals.ts';
 
 interface Handler {

@@ -1,7 +1,6 @@
 // Restart policies of single containers and the rules that refine them.
 import type { Container, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { notSupported, required, tooMany } from '../../meta/field-errors.ts';
+import { notSupported, required, tooMany, type FieldPath } from '../../meta/field-errors.ts';
 import type { Causes } from '../field-rules.ts';
 
 const POLICIES = ['Always', 'Never', 'OnFailure'];

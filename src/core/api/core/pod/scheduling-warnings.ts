@@ -1,5 +1,4 @@
 // Warnings about scheduling constraints: deprecated node labels, and selectors that match nothing.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   Affinity,
   LabelSelector,
@@ -7,6 +6,7 @@ import type {
   PodAffinity,
   TopologySpreadConstraint,
 } from '../../generated/types.ts';
+import { addAll } from '../../meta/add-all.ts';
 import type { FieldPath } from '../../meta/field-errors.ts';
 import { validateLabelValue } from '../../meta/names.ts';
 import { sortedEntries } from '../field-rules.ts';

@@ -1,5 +1,4 @@
 // Security contexts of pods and containers.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   AppArmorProfile,
   PodSecurityContext,
@@ -8,21 +7,21 @@ import type {
   SecurityContext,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { sysctlName } from './safe-sysctls.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
-  GoStruct,
   duplicate,
+  GoStruct,
   invalidForEach,
   invalidValue,
   notSupported,
   required,
   tooLong,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { validateId } from '../../meta/names.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank, oneOf } from '../field-rules.ts';
+import { isBlank, oneOf, type Causes } from '../field-rules.ts';
 import { validateDescendingPath } from '../path-validation.ts';
+import { sysctlName } from './safe-sysctls.ts';
 import { validateWindowsOptions } from './windows-options-validation.ts';
 
 const PROFILES = ['Localhost', 'RuntimeDefault', 'Unconfined'];

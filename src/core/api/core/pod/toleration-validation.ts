@@ -1,17 +1,16 @@
 // Taints of nodes and tolerations of pods.
-import { addAll } from '../../meta/add-all.ts';
 import type { Taint, Toleration, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   duplicate,
   forbidden,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { validateLabelValue } from '../../meta/names.ts';
-import type { Causes } from '../field-rules.ts';
-import { qualifiedName } from '../field-rules.ts';
+import { qualifiedName, type Causes } from '../field-rules.ts';
 
 const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 

@@ -1,12 +1,16 @@
 // Topology spread constraints of pods.
-import { addAll } from '../../meta/add-all.ts';
 import type { TopologySpreadConstraint, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { duplicate, invalidValue, notSupported, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import {
+  duplicate,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../../meta/field-errors.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
+import { isBlank, oneOf, positive, type Causes } from '../field-rules.ts';
 import { validateLabelKeys } from './affinity-validation.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank, oneOf, positive } from '../field-rules.ts';
 
 const ACTIONS = ['DoNotSchedule', 'ScheduleAnyway'];
 const INCLUSIONS = ['Honor', 'Ignore'];

@@ -1,8 +1,7 @@
 // The Windows options of security contexts.
-import { addAll } from '../../meta/add-all.ts';
 import type { PodSpec, WindowsSecurityContextOptions, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { invalidForEach, invalidValue } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { invalidForEach, invalidValue, type FieldPath } from '../../meta/field-errors.ts';
 import { validateDns1123Subdomain } from '../../meta/names.ts';
 import type { Causes } from '../field-rules.ts';
 import type { LocatedContainer } from './located-containers.ts';

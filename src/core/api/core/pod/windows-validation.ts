@@ -1,8 +1,7 @@
 // Rejects the fields that do not match a pod's `spec.os`.
-import { addAll } from '../../meta/add-all.ts';
 import type { PodSpec, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { forbidden } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { forbidden, type FieldPath } from '../../meta/field-errors.ts';
 import type { Causes } from '../field-rules.ts';
 import type { LocatedContainer } from './located-containers.ts';
 

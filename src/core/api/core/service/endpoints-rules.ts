@@ -1,5 +1,5 @@
 // The API server's rules for the older Endpoints objects.
-import { addAll } from '../../meta/add-all.ts';
+import { defineKind } from '../../define-kind.ts';
 import type {
   EndpointAddress,
   EndpointPort,
@@ -7,11 +7,9 @@ import type {
   EndpointSubset,
   StatusCause,
 } from '../../generated/types.ts';
-import { defineKind } from '../../define-kind.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { fieldPath, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { fieldPath, required, type FieldPath } from '../../meta/field-errors.ts';
 import { semanticEqual } from '../../meta/json-equal.ts';
-import type { Causes } from '../field-rules.ts';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -19,14 +17,15 @@ import {
   portNumber,
   qualifiedName,
   requiredOneOf,
+  type Causes,
 } from '../field-rules.ts';
-import { validateEndpointIp, validateIp } from './ip-validation.ts';
-import { ipWarnings } from './ip-warnings.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../object-meta-validation.ts';
+import { validateEndpointIp, validateIp } from './ip-validation.ts';
+import { ipWarnings } from './ip-warnings.ts';
 
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';
 const CONTROLLER = 'endpoint-controller';

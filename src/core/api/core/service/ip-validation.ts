@@ -1,8 +1,7 @@
 // IP addresses and CIDR ranges, as strict as upstream has been since 1.36.
-import { addAll } from '../../meta/add-all.ts';
 import type { StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { invalidValue } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { invalidValue, type FieldPath } from '../../meta/field-errors.ts';
 import {
   canonicalIp,
   isIpv4,

@@ -1,6 +1,6 @@
 // The cluster IPs and IP families of services, and what may change in them.
-import { addAll } from '../../meta/add-all.ts';
 import type { ServiceSpec, StatusCause } from '../../generated/types.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,

@@ -1,8 +1,9 @@
 // The API server's rules for Services. Cluster IPs and node ports are allocated by the server, not
 // by these rules.
-import type { Service, ServiceSpec } from '../../generated/types.ts';
 import { defineKind } from '../../define-kind.ts';
+import type { Service, ServiceSpec } from '../../generated/types.ts';
 import { labelName } from '../object-meta-validation.ts';
+import { loadBalancerWarnings } from './ip-warnings.ts';
 import {
   carryOverServiceFields,
   defaultIpFamilies,
@@ -14,7 +15,6 @@ import {
   validateServiceStatus,
   validateServiceUpdate,
 } from './service-validation.ts';
-import { loadBalancerWarnings } from './ip-warnings.ts';
 import { serviceWarnings } from './service-warnings.ts';
 
 /**

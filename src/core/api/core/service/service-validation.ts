@@ -1,5 +1,4 @@
 // Validation of services: type, ports, traffic. The rules of addresses are in a file of their own.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   Service,
   ServicePort,
@@ -7,7 +6,7 @@ import type {
   ServiceStatus,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   duplicate,
   fieldPath,
@@ -16,11 +15,11 @@ import {
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { parseIp } from '../../meta/ip-address.ts';
 import { validateLabels } from '../../meta/labels.ts';
 import { validateDns1123Subdomain } from '../../meta/names.ts';
-import type { Causes } from '../field-rules.ts';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -30,9 +29,10 @@ import {
   portNumberOrName,
   qualifiedName,
   requiredOneOf,
+  type Causes,
 } from '../field-rules.ts';
-import { validateCidr, validateEndpointIp, validateIp } from './ip-validation.ts';
 import { labelName, validateMetadata, validateMetadataUpdate } from '../object-meta-validation.ts';
+import { validateCidr, validateEndpointIp, validateIp } from './ip-validation.ts';
 import {
   validateAddressesUpdate,
   validateAllocation,

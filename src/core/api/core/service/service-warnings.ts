@@ -1,6 +1,6 @@
 // Warnings about services: fields without effect, old names, odd forms of addresses.
-import { addAll } from '../../meta/add-all.ts';
 import type { Service, ServiceSpec } from '../../generated/types.ts';
+import { addAll } from '../../meta/add-all.ts';
 import { fieldPath } from '../../meta/field-errors.ts';
 import { isBlank } from '../field-rules.ts';
 import { cidrWarnings, ipWarnings } from './ip-warnings.ts';

@@ -1,10 +1,10 @@
 // The API server's rules for persistent volume claims.
-import type { ObjectMeta, PersistentVolumeClaim } from '../../generated/types.ts';
 import { defineKind } from '../../define-kind.ts';
+import type { ObjectMeta, PersistentVolumeClaim } from '../../generated/types.ts';
 import { fieldPath } from '../../meta/field-errors.ts';
+import { subdomainName } from '../object-meta-validation.ts';
 import { claimDefaults, normalizeDataSources } from './claim-defaults.ts';
 import { validateClaim, validateClaimStatus, validateClaimUpdate } from './claim-validation.ts';
-import { subdomainName } from '../object-meta-validation.ts';
 import { claimSpecWarnings } from './volume-warnings.ts';
 
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';

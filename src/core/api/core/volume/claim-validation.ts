@@ -1,5 +1,4 @@
 // Validation of persistent volume claims and claim templates (SS-718, API-925).
-import { addAll } from '../../meta/add-all.ts';
 import type {
   PersistentVolumeClaim,
   PersistentVolumeClaimSpec,
@@ -7,13 +6,14 @@ import type {
   TypedObjectReference,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
   invalidValue,
   notSupported,
   required,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { decodedEqual, semanticEqual } from '../../meta/json-equal.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
@@ -23,7 +23,6 @@ import {
   quantitySign,
   quantityValue,
 } from '../../meta/quantity.ts';
-import type { Causes } from '../field-rules.ts';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -33,6 +32,7 @@ import {
   qualifiedName,
   requiredText,
   sortedEntries,
+  type Causes,
 } from '../field-rules.ts';
 import {
   subdomainName,

@@ -1,11 +1,9 @@
 // iSCSI disks, in pods and in persistent volumes.
-import { addAll } from '../../meta/add-all.ts';
 import type { StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { invalidValue, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { invalidValue, required, type FieldPath } from '../../meta/field-errors.ts';
 import { stringOrUndefined } from '../../meta/object.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank, requiredText } from '../field-rules.ts';
+import { isBlank, requiredText, type Causes } from '../field-rules.ts';
 import { validateLun, type VolumeSourceFields, type SourceOwner } from './volume-source.ts';
 
 const KINDS = {

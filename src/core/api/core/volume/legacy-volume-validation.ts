@@ -1,14 +1,12 @@
 // Validates the volume sources of specific storage systems, in pods and in PersistentVolumes: their
 // required fields and a few value ranges. The order and the field paths of errors are upstream's.
-import { addAll } from '../../meta/add-all.ts';
 import type { PersistentVolumeSpec, Volume, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { invalidValue, notSupported, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import { invalidValue, notSupported, required, type FieldPath } from '../../meta/field-errors.ts';
 import { stringOrUndefined } from '../../meta/object.ts';
-import type { Causes } from '../field-rules.ts';
-import { dnsLabel, isBlank, requiredText, sortedEntries } from '../field-rules.ts';
-import { validateIscsi } from './iscsi-validation.ts';
+import { dnsLabel, isBlank, requiredText, sortedEntries, type Causes } from '../field-rules.ts';
 import { validateDescendingPath } from '../path-validation.ts';
+import { validateIscsi } from './iscsi-validation.ts';
 import { validateLun, type VolumeSourceFields, type SourceOwner } from './volume-source.ts';
 
 /** Fields that must not be empty. */

@@ -1,25 +1,24 @@
 // The API server's rules for persistent volumes.
-import { addAll } from '../../meta/add-all.ts';
+import { defineKind } from '../../define-kind.ts';
 import type {
   PersistentVolume,
   PersistentVolumeSpec,
   VolumeNodeAffinity,
   StatusCause,
 } from '../../generated/types.ts';
-import { defineKind } from '../../define-kind.ts';
+import { addAll } from '../../meta/add-all.ts';
 import { fieldPath, forbidden, invalidValue } from '../../meta/field-errors.ts';
 import { decodedEqual, semanticEqual } from '../../meta/json-equal.ts';
-import type { Causes } from '../field-rules.ts';
-import { immutable, isBlank, requiredText } from '../field-rules.ts';
+import { immutable, isBlank, requiredText, type Causes } from '../field-rules.ts';
 import { asInternalGoTerm } from '../node/node-selector-validation.ts';
 import {
   subdomainName,
   validateMetadata,
   validateMetadataUpdate,
 } from '../object-meta-validation.ts';
-import { validateVolumeSpec, VOLUME_SOURCES } from './persistent-volume-validation.ts';
 import { nodeTermWarnings } from '../pod/scheduling-warnings.ts';
 import { specDiff } from '../spec-diff.ts';
+import { validateVolumeSpec, VOLUME_SOURCES } from './persistent-volume-validation.ts';
 import { defaultLegacyVolume } from './volume-defaults.ts';
 import { deprecatedSourceWarnings } from './volume-warnings.ts';
 

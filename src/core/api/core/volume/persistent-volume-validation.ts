@@ -1,11 +1,14 @@
 // Validates a PersistentVolume spec, also inline in a VolumeAttachment.
-import { addAll } from '../../meta/add-all.ts';
 import type { PersistentVolumeSpec, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { forbidden, invalidValue, notSupported, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import {
+  forbidden,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../../meta/field-errors.ts';
 import { parseQuantity, quantitySign, quantityValue } from '../../meta/quantity.ts';
-import { validateAccessModes, VOLUME_MODES } from './claim-validation.ts';
-import type { Causes } from '../field-rules.ts';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -13,10 +16,12 @@ import {
   oneOf,
   requiredText,
   sortedEntries,
+  type Causes,
 } from '../field-rules.ts';
-import { validateLegacySource } from './legacy-volume-validation.ts';
 import { validateNodeSelector } from '../node/node-selector-validation.ts';
 import { validateNoBacksteps } from '../path-validation.ts';
+import { validateAccessModes, VOLUME_MODES } from './claim-validation.ts';
+import { validateLegacySource } from './legacy-volume-validation.ts';
 import {
   IRREGULAR_FIELD_NAMES,
   validateDriverName,

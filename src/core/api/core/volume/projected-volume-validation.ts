@@ -1,6 +1,5 @@
 // Validates projected volumes, which combine several sources in one directory. No file path may
 // occur twice.
-import { addAll } from '../../meta/add-all.ts';
 import type {
   ClusterTrustBundleProjection,
   DownwardAPIVolumeFile,
@@ -10,13 +9,18 @@ import type {
   VolumeProjection,
   StatusCause,
 } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { forbidden, invalidValue, notSupported, required } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
+import {
+  forbidden,
+  invalidValue,
+  notSupported,
+  required,
+  type FieldPath,
+} from '../../meta/field-errors.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
-import { validateFieldRef, validateResourceFieldRef } from '../pod/downward-api-validation.ts';
-import type { Causes } from '../field-rules.ts';
-import { isBlank, requiredText } from '../field-rules.ts';
+import { isBlank, requiredText, type Causes } from '../field-rules.ts';
 import { validateNonReservedPath } from '../path-validation.ts';
+import { validateFieldRef, validateResourceFieldRef } from '../pod/downward-api-validation.ts';
 import { validateKeyToPath, validateFileMode } from './volume-item-validation.ts';
 
 const DOWNWARD_FIELDS: readonly string[] = [

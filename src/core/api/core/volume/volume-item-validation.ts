@@ -1,9 +1,7 @@
 // Validates the items and file modes of ConfigMap and Secret volumes.
 import type { KeyToPath } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { invalidValue } from '../../meta/field-errors.ts';
-import type { Causes } from '../field-rules.ts';
-import { requiredText } from '../field-rules.ts';
+import { invalidValue, type FieldPath } from '../../meta/field-errors.ts';
+import { requiredText, type Causes } from '../field-rules.ts';
 import { validateNonReservedPath } from '../path-validation.ts';
 
 /** A file mode: 0 to 0777. */

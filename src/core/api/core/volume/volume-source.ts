@@ -1,6 +1,5 @@
 // What the checks of all volume sources have in common.
-import type { FieldPath } from '../../meta/field-errors.ts';
-import { invalidValue } from '../../meta/field-errors.ts';
+import { invalidValue, type FieldPath } from '../../meta/field-errors.ts';
 import type { Causes } from '../field-rules.ts';
 
 /** A source with its members by name. */

@@ -1,7 +1,6 @@
 // The volumes of a pod: names, exactly one source each, and the sources pods commonly use.
-import { addAll } from '../../meta/add-all.ts';
 import type { KeyToPath, Volume, StatusCause } from '../../generated/types.ts';
-import type { FieldPath } from '../../meta/field-errors.ts';
+import { addAll } from '../../meta/add-all.ts';
 import {
   duplicate,
   forbidden,
@@ -10,19 +9,19 @@ import {
   notSupported,
   required,
   tooLong,
+  type FieldPath,
 } from '../../meta/field-errors.ts';
 import { validateDns1123Subdomain } from '../../meta/names.ts';
 import { parseQuantity, quantitySign } from '../../meta/quantity.ts';
-import { validateClaimTemplate } from './claim-validation.ts';
+import { dnsLabel, dnsSubdomain, requiredText, type Causes } from '../field-rules.ts';
+import { validateNoBacksteps } from '../path-validation.ts';
 import { validatePullPolicy } from '../pod/container-validation.ts';
-import type { Causes } from '../field-rules.ts';
-import { dnsLabel, dnsSubdomain, requiredText } from '../field-rules.ts';
+import type { VolumesByName } from '../pod/mount-validation.ts';
+import { validateClaimTemplate } from './claim-validation.ts';
 import { validatePortalLength } from './iscsi-validation.ts';
 import { validateLegacySource } from './legacy-volume-validation.ts';
-import type { VolumesByName } from '../pod/mount-validation.ts';
-import { validateNoBacksteps } from '../path-validation.ts';
-import { validateKeyToPath, validateFileMode } from './volume-item-validation.ts';
 import { validateDownwardFile, validateProjectedVolume } from './projected-volume-validation.ts';
+import { validateKeyToPath, validateFileMode } from './volume-item-validation.ts';
 
 const HOST_PATH_TYPES = [
   '',

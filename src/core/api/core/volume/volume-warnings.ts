@@ -1,6 +1,6 @@
 // Warnings about pod volumes: deprecated sources and overlapping paths.
-import { addAll } from '../../meta/add-all.ts';
 import type { PersistentVolumeClaimSpec, Volume, VolumeProjection } from '../../generated/types.ts';
+import { addAll } from '../../meta/add-all.ts';
 import type { FieldPath } from '../../meta/field-errors.ts';
 import { goQuote } from '../../meta/go-quote.ts';
 import { withoutSlashes } from '../../meta/names.ts';

@@ -1,5 +1,7 @@
 // Builds the server-side apply schemas of built-in types from the type model and merge-keys.ts
 // (API-651, Appendix A). They are cached on first use.
+import { decodeObject } from '../decode.ts';
+import { alwaysPresent, holdsQuantity, omitsZero } from '../go-shape.ts';
 import {
   associativeLists,
   atomicExceptions,
@@ -8,15 +10,10 @@ import {
   keyDefaults,
   listsMergedAsSets,
 } from '../merge-keys.ts';
-import { alwaysPresent, holdsQuantity, omitsZero } from '../go-shape.ts';
-import { decodeObject } from '../decode.ts';
-import { isJsonObject } from '../object.ts';
-import type { Json, JsonObject } from '../object.ts';
-import { builtinTypes } from '../type-model.ts';
-import type { ObjectType, Scalar, TypeRef } from '../type-model.ts';
+import { isJsonObject, type Json, type JsonObject } from '../object.ts';
+import { builtinTypes, type ObjectType, type Scalar, type TypeRef } from '../type-model.ts';
 import { fieldElement } from './path-element.ts';
-import { anyValue } from './type-schema.ts';
-import type { FieldSchema, ScalarSchema, TypeSchema } from './type-schema.ts';
+import { anyValue, type FieldSchema, type ScalarSchema, type TypeSchema } from './type-schema.ts';
 
 /** Where a type is used: `Type.field`, or the empty string for a root. */
 type Place = string;

@@ -1,14 +1,17 @@
 // Finds the fields that differ between two objects of one schema. Atomic values differ as a whole.
 // Equal parts allocate nothing, because every write passes through here.
-import { isJsonObject, memberOf } from '../object.ts';
-import type { Json, JsonObject } from '../object.ts';
-import { addField, placeField } from './field-set.ts';
-import { fieldSetWithChildren } from './whole-field.ts';
-import type { FieldSet, FieldSetBuilder } from './field-set.ts';
+import { isJsonObject, memberOf, type Json, type JsonObject } from '../object.ts';
+import { addField, placeField, type FieldSet, type FieldSetBuilder } from './field-set.ts';
 import { groupItems } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
-import { valueShapeOf } from './type-schema.ts';
-import type { ValueShape, ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
+import {
+  valueShapeOf,
+  type ListSchema,
+  type MapSchema,
+  type TypeSchema,
+  type ValueShape,
+} from './type-schema.ts';
+import { fieldSetWithChildren } from './whole-field.ts';
 
 /**
  * The fields that differ between two objects. A list item that had a duplicate and is now unique

@@ -7,8 +7,8 @@ import {
   applyWithManagedFields,
   managedFieldsAfterUpdate,
   sameManagedFields,
+  type FieldManagement,
 } from './field-manager.ts';
-import type { FieldManagement } from './field-manager.ts';
 import { resetFilter } from './reset-fields.ts';
 import { managedFieldsAfterScale, managedFieldsOfScale } from './scale-mapping.ts';
 import { ApplyConflictError } from './updater.ts';

@@ -2,25 +2,37 @@
 // pure; the API server calls it before admission.
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import { jsonEqual } from '../json-equal.ts';
-import { isJsonObject } from '../object.ts';
-import type { Json, JsonObject, KubernetesObject } from '../object.ts';
-import { EMPTY_SET, difference, hasField, isEmptySet, union, fieldSetOf } from './field-set.ts';
-import type { FieldSet } from './field-set.ts';
+import { isJsonObject, type Json, type JsonObject, type KubernetesObject } from '../object.ts';
+import {
+  difference,
+  EMPTY_SET,
+  fieldSetOf,
+  hasField,
+  isEmptySet,
+  union,
+  type FieldSet,
+} from './field-set.ts';
 import { KUBECTL, lastAppliedFields, withLastApplied } from './last-applied.ts';
 import { TypedValueError } from './list-items.ts';
 import {
+  buildManager,
   capUpdateManagers,
+  clearsManagedFields,
   decodeManagers,
   dropIfEmpty,
   encodeManagers,
-  withManagerId,
-  clearsManagedFields,
-  buildManager,
   storedManagers,
+  withManagerId,
+  type Manager,
+  type Managers,
 } from './managers.ts';
-import type { Manager, Managers } from './managers.ts';
-import { ApplyConflictError, applyConfiguration, takeOverChangedFields } from './updater.ts';
-import type { AppliedConfiguration, WriteSchemaContext } from './updater.ts';
+import {
+  applyConfiguration,
+  ApplyConflictError,
+  takeOverChangedFields,
+  type AppliedConfiguration,
+  type WriteSchemaContext,
+} from './updater.ts';
 
 export interface FieldManagement extends WriteSchemaContext {
   readonly subresource: string;

@@ -1,12 +1,10 @@
 // How server-side apply treats the last-applied annotation (API-650, API-646): kubectl may take
 // over the fields that it applied client-side, and the annotation is kept up to date.
-import { parseExact } from '../exact-json.ts';
 import { canonicalJson } from '../canonical-json.ts';
-import { isJsonObject } from '../object.ts';
-import type { Json, JsonObject } from '../object.ts';
+import { parseExact } from '../exact-json.ts';
+import { isJsonObject, type Json, type JsonObject } from '../object.ts';
 import { compareTyped } from './compare.ts';
-import { EMPTY_SET, difference, union } from './field-set.ts';
-import type { FieldSet } from './field-set.ts';
+import { difference, EMPTY_SET, union, type FieldSet } from './field-set.ts';
 import { TypedValueError } from './list-items.ts';
 import { fieldsOf } from './typed-fields.ts';
 import type { WriteSchemaContext } from './updater.ts';

@@ -1,7 +1,6 @@
 // Identifies the items of lists that server-side apply merges, by their keys or by their value
 // (API-651).
-import { isJsonObject } from '../object.ts';
-import type { Json, JsonObject } from '../object.ts';
+import { isJsonObject, type Json, type JsonObject } from '../object.ts';
 import { keyElement, valueElement } from './path-element.ts';
 import type { ListSchema } from './type-schema.ts';
 

@@ -3,8 +3,7 @@
 import { compareText } from '../../../base/pure/text.ts';
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import type { Json } from '../object.ts';
-import { isEmptySet, parseFieldSet, sortedSet, union } from './field-set.ts';
-import type { FieldSet } from './field-set.ts';
+import { isEmptySet, parseFieldSet, sortedSet, union, type FieldSet } from './field-set.ts';
 
 export interface ManagerIdentity {
   readonly manager: string;

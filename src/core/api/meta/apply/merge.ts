@@ -1,10 +1,8 @@
 // Merges an applied configuration into an object (API-644, API-651). Its values and list order win,
 // and nothing is removed.
-import { isJsonObject, memberOf, setMember } from '../object.ts';
-import type { Json, JsonObject } from '../object.ts';
+import { isJsonObject, memberOf, setMember, type Json, type JsonObject } from '../object.ts';
 import { elementAt, groupItems } from './list-items.ts';
-import { valueShapeOf } from './type-schema.ts';
-import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
+import { valueShapeOf, type ListSchema, type MapSchema, type TypeSchema } from './type-schema.ts';
 
 type Value = Json | undefined;
 

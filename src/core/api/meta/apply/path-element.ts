@@ -1,9 +1,8 @@
 // The steps of a path to a field, in the text form of FieldsV1 (API-642): `f:name` a field,
 // `k:{"name":"c"}` an item by its keys, `v:"x"` an item by its value, `i:0` an item by its index.
-import { jsonText, parseExact } from '../exact-json.ts';
 import { canonicalJson } from '../canonical-json.ts';
-import type { Json, JsonObject } from '../object.ts';
-import { isJsonObject } from '../object.ts';
+import { jsonText, parseExact } from '../exact-json.ts';
+import { isJsonObject, type Json, type JsonObject } from '../object.ts';
 
 /** A member of a map or a struct. */
 export function fieldElement(name: string): string {

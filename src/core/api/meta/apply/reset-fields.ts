@@ -1,6 +1,5 @@
 // Fields that a write through a (sub)resource can't set, and so can't own (API-648).
-import { differenceBelow, fieldSetOf, fieldsMatching } from './field-set.ts';
-import type { FieldSet } from './field-set.ts';
+import { differenceBelow, fieldSetOf, fieldsMatching, type FieldSet } from './field-set.ts';
 
 /** Leaves out what the writer can't own. */
 export type FieldFilter = (set: FieldSet) => FieldSet;

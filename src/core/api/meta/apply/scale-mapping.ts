@@ -1,8 +1,13 @@
 // Maps the field managers of a workload's replicas to and from its Scale (API-649, SS-743).
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import { difference, fieldSetOf, hasField, isEmptySet } from './field-set.ts';
-import { encodeManagers, withManagerId, withOwnedFields, storedManagers } from './managers.ts';
-import type { Manager } from './managers.ts';
+import {
+  encodeManagers,
+  storedManagers,
+  withManagerId,
+  withOwnedFields,
+  type Manager,
+} from './managers.ts';
 
 const SCALE_VERSION = 'autoscaling/v1';
 /** The same path in Scale and in the built-in workloads. */

@@ -1,13 +1,17 @@
 // The fields that an applied configuration mentions, and the removal of fields from an object
 // (API-644, API-651).
-import { isJsonObject, setMember } from '../object.ts';
-import type { Json, JsonObject } from '../object.ts';
-import { addField, fieldsBelow, hasElement, isEmptySet } from './field-set.ts';
-import type { FieldSet, FieldSetBuilder } from './field-set.ts';
+import { isJsonObject, setMember, type Json, type JsonObject } from '../object.ts';
+import {
+  addField,
+  fieldsBelow,
+  hasElement,
+  isEmptySet,
+  type FieldSet,
+  type FieldSetBuilder,
+} from './field-set.ts';
 import { groupItems, itemElement } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
-import { valueShapeOf } from './type-schema.ts';
-import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
+import { valueShapeOf, type ListSchema, type MapSchema, type TypeSchema } from './type-schema.ts';
 
 /** Every leaf and every item that a value of the type mentions. */
 export function fieldsOf(schema: TypeSchema, value: Json): FieldSet {

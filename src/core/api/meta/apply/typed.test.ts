@@ -6,8 +6,8 @@ import { compareTyped } from './compare.ts';
 import { fieldPathText, fieldPaths, fieldSetOf } from './field-set.ts';
 import { TypedValueError } from './list-items.ts';
 import { mergeTyped } from './merge.ts';
-import { fieldsOf, removeFields } from './typed-fields.ts';
 import { anyValue } from './type-schema.ts';
+import { fieldsOf, removeFields } from './typed-fields.ts';
 import { validateTyped } from './validate-typed.ts';
 
 const pod = builtinSchema('Pod');

@@ -2,16 +2,27 @@
 // that its manager has dropped, and detects conflicts.
 import { compareBytewise } from '../canonical-json.ts';
 import type { Json } from '../object.ts';
-import { compareTyped, sameValue } from './compare.ts';
-import type { Comparison } from './compare.ts';
-import { EMPTY_SET, difference, fieldPaths, intersection, isEmptySet, union } from './field-set.ts';
-import type { FieldSet } from './field-set.ts';
-import { dropIfEmpty, withOwnedFields } from './managers.ts';
-import type { ManagerIdentity, Manager, Managers } from './managers.ts';
+import { compareTyped, sameValue, type Comparison } from './compare.ts';
+import {
+  difference,
+  EMPTY_SET,
+  fieldPaths,
+  intersection,
+  isEmptySet,
+  union,
+  type FieldSet,
+} from './field-set.ts';
+import {
+  dropIfEmpty,
+  withOwnedFields,
+  type Manager,
+  type ManagerIdentity,
+  type Managers,
+} from './managers.ts';
 import { mergeTyped } from './merge.ts';
 import type { FieldFilter } from './reset-fields.ts';
-import { fieldsOf, removeFields, withDeclaredParents } from './typed-fields.ts';
 import type { TypeSchema } from './type-schema.ts';
+import { fieldsOf, removeFields, withDeclaredParents } from './typed-fields.ts';
 
 /**
  * The schema and API version of an object, and the filter for the fields that this write may own.

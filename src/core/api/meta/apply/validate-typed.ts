@@ -1,11 +1,15 @@
 // Checks an applied configuration against its schema (API-640): unknown fields, wrong types and
 // duplicate items are errors, worded as upstream does.
-import { isJsonObject, isNumber } from '../object.ts';
-import type { Json } from '../object.ts';
+import { isJsonObject, isNumber, type Json } from '../object.ts';
 import { TypedValueError, elementAt } from './list-items.ts';
 import { elementText, fieldElement } from './path-element.ts';
-import { valueShapeOf } from './type-schema.ts';
-import type { ListSchema, MapSchema, ScalarSchema, TypeSchema } from './type-schema.ts';
+import {
+  valueShapeOf,
+  type ListSchema,
+  type MapSchema,
+  type ScalarSchema,
+  type TypeSchema,
+} from './type-schema.ts';
 
 /** Validates a value against its schema. Throws one TypedValueError that lists all errors. */
 export function validateTyped(schema: TypeSchema, value: Json): void {

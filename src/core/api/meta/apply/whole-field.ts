@@ -1,13 +1,10 @@
 // Builds the field set of a new value. Every create passes through here, so the set is built
 // bottom-up and already sorted.
-import { isJsonObject } from '../object.ts';
-import type { Json, JsonObject } from '../object.ts';
-import { EMPTY_SET, sortTexts } from './field-set.ts';
-import type { FieldSet } from './field-set.ts';
+import { isJsonObject, type Json, type JsonObject } from '../object.ts';
+import { EMPTY_SET, sortTexts, type FieldSet } from './field-set.ts';
 import { groupItems } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
-import { valueShapeOf } from './type-schema.ts';
-import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
+import { valueShapeOf, type ListSchema, type MapSchema, type TypeSchema } from './type-schema.ts';
 
 /**
  * Returns the set of a field and all fields nested in it. Throws TypedValueError for a list item

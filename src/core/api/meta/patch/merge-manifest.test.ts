@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { changedFields } from '../changed-fields.ts';
 import type { JsonObject } from '../object.ts';
 import { mergeManifest } from './merge-manifest.ts';
-import { changedFields } from '../changed-fields.ts';
 
 const container = (name: string, env: readonly string[]) => ({
   name,

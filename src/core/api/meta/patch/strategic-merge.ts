@@ -1,9 +1,9 @@
 // Strategic merge patch (API-620 … API-625): maps merge, lists merge by the key their type names,
 // and directives in the patch delete, replace, order and retain.
+import { goQuote } from '../go-quote.ts';
 import { mergeRule } from '../merge-keys.ts';
 import { isJsonObject, memberOf, setMember, type Json, type JsonObject } from '../object.ts';
 import type { TypeModel, TypeRef } from '../type-model.ts';
-import { goQuote } from '../go-quote.ts';
 import {
   SET_ELEMENT_ORDER_DIRECTIVE,
   checkElementOrder,

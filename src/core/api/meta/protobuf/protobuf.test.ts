@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeObject } from '../decode.ts';
 import { DecodeError } from '../decode-context.ts';
+import { decodeObject } from '../decode.ts';
 import { builtinTypes } from '../type-model.ts';
 import { openEnvelope } from './envelope.ts';
 import { fieldSlotsOf, type FieldSlots } from './field-numbers.ts';

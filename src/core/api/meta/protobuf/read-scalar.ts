@@ -1,6 +1,6 @@
 // Converts scalar protobuf fields to the equivalent JSON (API-1207).
-import { JsonSyntaxError, parseJson } from '../parse-json.ts';
 import type { Json } from '../object.ts';
+import { JsonSyntaxError, parseJson } from '../parse-json.ts';
 import type { Scalar } from '../type-model.ts';
 import {
   ProtobufError,

@@ -2,9 +2,9 @@
 // templates are found too (OS-113).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { parsePodName } from '../identity.ts';
-import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /** Each way to read the name of a PVC as `TEMPLATE-SET-ORDINAL` (SS-201, SS-219). */

@@ -8,16 +8,16 @@ import {
   emptiedVolumes,
   type EmptiedVolume,
 } from '../../../../core/api/ordinal/emptied-volumes.ts';
-import { overrideMark } from '../../../../core/api/ordinal/overrides.ts';
-import { withGuard } from '../fencing/fence.ts';
-import { ordinalOf } from '../identity.ts';
-import { buildMemberPod } from '../new-pod.ts';
 import {
   claimName,
   desiredOrdinals,
   ordinalStart,
   ordinalsWithOffline,
 } from '../../../../core/api/ordinal/members.ts';
+import { overrideMark } from '../../../../core/api/ordinal/overrides.ts';
+import { withGuard } from '../fencing/fence.ts';
+import { ordinalOf } from '../identity.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import { buildRevision } from '../revisions.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { SpecAcceptanceContext } from './last-accepted.ts';

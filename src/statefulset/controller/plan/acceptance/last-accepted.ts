@@ -12,11 +12,11 @@ import {
   type AcceptedSpecRecord,
 } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import { claimName, ordinalStart } from '../../../../core/api/ordinal/members.ts';
 import { MEMBERS_MAX, parseRange } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { undeclaredVolumes } from '../claims.ts';
 import { guardContainerOf } from '../fencing/guard-container.ts';
 import { ordinalOf } from '../identity.ts';
-import { claimName, ordinalStart } from '../../../../core/api/ordinal/members.ts';
 import { isSmallerSize, requestedSizeOf } from '../volumes/claim-size.ts';
 
 /** What a set has in its cluster, and how its specs are read and checked. */

@@ -5,6 +5,7 @@ import { matches } from '../../../../core/api/meta/labels.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { internString } from '../../../../core/base/pure/intern-string.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 import {
   isCreated,
   isReady,
@@ -16,7 +17,6 @@ import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { specVersionOf } from '../acceptance/stalled-set.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { hasIdentityAndStorage } from '../new-pod.ts';
-import { memoized } from '../../../../core/base/pure/memoize.ts';
 
 export interface PodSummary extends Readiness {
   readonly pod: Pod;

@@ -2,6 +2,7 @@
 // the previous plan, so the previous index is reused and updated with the changed pods.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   changesBetween,
   ListMemory,
@@ -9,7 +10,6 @@ import {
 } from '../../../../core/base/pure/list-memory.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { memberFromPod, effectiveRevisionOf, type Member } from '../member.ts';
-import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { podSummaryOf, specKeyOf, type PodSummary } from './pod-facts.ts';
 

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import type {
-  AnySet,
-  AnySetSpec,
-  ClusterAssignment,
+import {
+  AWAITS_RESTORE,
+  type AnySet,
+  type AnySetSpec,
+  type ClusterAssignment,
 } from '../../../../core/api/ordinal/any-set.ts';
-import { AWAITS_RESTORE } from '../../../../core/api/ordinal/any-set.ts';
 import { clusterFaults } from '../../../../core/api/ordinal/cluster-validation.ts';
 import { buildSet, NOW_MS } from '../testing/set-builder.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
 import { minAvailableByCluster } from './floors.ts';
-import { clustersToFence, roleOf } from './role.ts';
 import type { ClusterObservation, UnreachableCluster } from './observation.ts';
+import { clustersToFence, roleOf } from './role.ts';
 
 function setOf(spec: Partial<AnySetSpec>, division?: ClusterAssignment): AnySet {
   const set = buildSet({ replicas: 5 });

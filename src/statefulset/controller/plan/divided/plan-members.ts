@@ -3,17 +3,17 @@
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { withAcceptance } from '../acceptance/stalled-set.ts';
 import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
-import { buildMemberPod } from '../new-pod.ts';
 import { allowsEviction } from '../membership/other-budgets.ts';
-import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import { plan } from '../plan.ts';
 import type { Action, Plan, Snapshot, MemberTask } from '../snapshot.ts';
-import { awaitedOrdinals } from './awaited-members.ts';
 import { dueClaimEdits, withClaimEdits } from '../volumes/claim-edits.ts';
 import { claimWritesOf, type ClaimWrite } from '../volumes/claim-writes.ts';
+import { awaitedOrdinals } from './awaited-members.ts';
 import {
   compareHomes,
   destinationOf,

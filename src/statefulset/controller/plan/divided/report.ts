@@ -8,6 +8,7 @@ import {
   type ClusterReport,
   isDividedSet,
 } from '../../../../core/api/ordinal/any-set.ts';
+import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
   parseOrdinals,
@@ -15,7 +16,6 @@ import {
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { awaitedMembersInCluster } from './awaited-members.ts';
 import { clusterByOrdinal } from './division.ts';

@@ -3,8 +3,6 @@ import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { guardFaults, withGuard } from './fence.ts';
-import { fencedSecondsOf, guardContainerOf } from './guard-container.ts';
 import { planForPods, members, plannedActionTexts } from '../testing/rules-test-kit.ts';
 import {
   buildMember,
@@ -13,6 +11,8 @@ import {
   DEFAULT_OPTIONS,
   NOW_MS,
 } from '../testing/set-builder.ts';
+import { guardFaults, withGuard } from './fence.ts';
+import { fencedSecondsOf, guardContainerOf } from './guard-container.ts';
 
 const options = { ...DEFAULT_OPTIONS, guard: { image: 'ordinal:1' } };
 

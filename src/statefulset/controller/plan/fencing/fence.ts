@@ -6,9 +6,9 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { addGuard, fencedSecondsOf } from './guard-container.ts';
 import { ordinalOf } from '../identity.ts';
 import type { EngineOptions, Plan, Snapshot, PlanStage } from '../snapshot.ts';
+import { addGuard, fencedSecondsOf } from './guard-container.ts';
 
 /**
  * The default Lease duration. It is longer than a restart of the API server takes, but it is also

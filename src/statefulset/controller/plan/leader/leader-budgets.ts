@@ -11,11 +11,11 @@ import type {
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { POD_NAME_LABEL } from '../identity.ts';
 import { isBudgetOf } from '../membership/other-budgets.ts';
-import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import type { Plan } from '../snapshot.ts';
 
 /** On the pod that the leader's PDB selects. The value is the name of the set. */

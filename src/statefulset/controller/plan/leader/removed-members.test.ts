@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import type { LeaderRecord } from './leader-record.ts';
+import { isSurgeMember } from '../rollout/surge.ts';
 import {
   buildOrdinalSet,
   claimOwners,
@@ -14,7 +14,7 @@ import {
   storedClaim,
 } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildMember } from '../testing/set-builder.ts';
-import { isSurgeMember } from '../rollout/surge.ts';
+import type { LeaderRecord } from './leader-record.ts';
 
 const DELETE = { whenScaled: 'Delete', whenDeleted: 'Retain' };
 const WEB_3 = { name: 'web-3', uid: 'uid-3', deleteClaims: true };

@@ -5,11 +5,11 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { claimsOfOrdinal } from '../claim-changes.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
 import { hasLeft, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
 import { pendingLeaves } from '../membership/restart-to-leave.ts';
-import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   blocksCreation,
   claimMatchesPolicy,

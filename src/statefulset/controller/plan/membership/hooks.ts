@@ -3,11 +3,11 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf } from '../identity.ts';
 import { isLeaderPod } from '../leader/leader-record.ts';
-import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Action, HookCall, Snapshot, PlanStage } from '../snapshot.ts';
 import { isBuiltBySet, withDefaultHookContainer } from './hook-target.ts';
 import { skipsLeave } from './skip-leave.ts';

@@ -3,6 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
   ordinalsIn,
@@ -12,7 +13,6 @@ import {
 import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { ordinalOf } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
-import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { HookCall, Snapshot } from '../snapshot.ts';
 import { volumeReplacementStepOf } from '../volumes/replacement.ts';
 import { waitForSelf, podWaitKey } from '../waits/waits.ts';

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { CANCEL_LEAVE, HOOK_DONE, LEAVE_FAILED, LEAVING_ANNOTATION } from './hooks.ts';
 import { withReadiness } from '../rollout/conditions.ts';
 import {
   buildOrdinalSet,
@@ -23,6 +22,7 @@ import {
   OLD_REVISION,
   type PodCondition,
 } from '../testing/set-builder.ts';
+import { CANCEL_LEAVE, HOOK_DONE, LEAVE_FAILED, LEAVING_ANNOTATION } from './hooks.ts';
 
 const hooks = { leave: { command: ['leave'] }, join: { command: ['join'] } };
 const CLAIMS = [0, 1, 2].map((ordinal) => storedClaim(`data-web-${ordinal}`));

@@ -5,11 +5,16 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
   ordinalsIn,
   parseOrdinals,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf } from '../identity.ts';
+import { retentionPolicy } from '../retention.ts';
+import type { Snapshot, PlanStage } from '../snapshot.ts';
+import { migrationClaimName } from '../volumes/migration.ts';
 import {
   isLeaveCancelled,
   CANCEL_LEAVE,
@@ -18,11 +23,6 @@ import {
   LEAVE_FAILED,
   LEAVING_ANNOTATION,
 } from './hooks.ts';
-import { ordinalOf } from '../identity.ts';
-import { migrationClaimName } from '../volumes/migration.ts';
-import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
-import { retentionPolicy } from '../retention.ts';
-import type { Snapshot, PlanStage } from '../snapshot.ts';
 
 /** The ordinals in `status.leavingMembers` that have no pod but still have a PVC. */
 export function leavingWithoutPod({ set, pods, claim }: Snapshot): number[] {

@@ -1,7 +1,6 @@
 // A set with `minAvailable` whose members another PodDisruptionBudget selects.
 import { expect, it } from 'vitest';
 import type { PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
-import { BUDGET_SET_ANNOTATION, otherBudgets, reportOnBudgets } from './other-budgets.ts';
 import {
   actionsOf,
   buildOrdinalSet,
@@ -10,6 +9,7 @@ import {
   parallel,
 } from '../testing/rules-test-kit.ts';
 import type { PodCondition } from '../testing/set-builder.ts';
+import { BUDGET_SET_ANNOTATION, otherBudgets, reportOnBudgets } from './other-budgets.ts';
 
 const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 3 } };
 const set = buildOrdinalSet({ ...parallel, minAvailable: 'Majority', updateStrategy });

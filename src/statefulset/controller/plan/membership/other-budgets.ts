@@ -5,10 +5,10 @@ import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/ty
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { controllerOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { requiredReadyCount } from '../../../../core/api/policy/required-ready-count.ts';
 import { budgetSelectsLabels } from '../../../../core/workload/plan/budgets.ts';
-import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /** On a PDB: the name of its set, which identifies it even after `--cascade=orphan`. */

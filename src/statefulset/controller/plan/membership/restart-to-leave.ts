@@ -4,19 +4,19 @@
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
-import { withGuard } from '../fencing/fence.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
-import type { Member } from '../member.ts';
-import { buildMemberPod, matchesOverridesAndVolumes } from '../new-pod.ts';
 import {
   claimNames,
   desiredOrdinals,
   isBeyondReplicas,
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
+import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
+import { withGuard } from '../fencing/fence.ts';
+import { ordinalOf, revisionOf } from '../identity.ts';
+import type { Member } from '../member.ts';
+import { buildMemberPod, matchesOverridesAndVolumes } from '../new-pod.ts';
 import { failsToStart, hasPassedStartup } from '../rollout/failed-revision.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
 import { waitsForNode } from '../rollout/pending-pods.ts';

@@ -1,11 +1,11 @@
 // Lets the user skip a `hooks.leave` that cannot succeed (OS-336).
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isBeyondReplicas } from '../../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
   parseOrdinals,
   rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { isBeyondReplicas } from '../../../../core/api/ordinal/members.ts';
 
 /**
  * An annotation that the user puts on a set. The value `3-4@7` removes members 3 and 4 without the

@@ -2,13 +2,13 @@
 // `hooks.leave` when it is removed, whatever has happened to its pod (OS-307).
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { MOVE_ANNOTATION } from '../../../../core/api/ordinal/move-record.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { readyLongEnoughAtMs } from '../../../../core/workload/plan/working-pods.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
+import { readyLongEnoughAtMs } from '../../../../core/workload/plan/working-pods.ts';
 import { ordinalOf } from '../identity.ts';
 import { listedOrdinals } from '../ordinals.ts';
-import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { hasStarted } from '../rollout/pod-health.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { hasLeft, isLeaving } from './hooks.ts';

@@ -13,6 +13,11 @@ import type {
   AnySetCondition,
   AnySetStatus,
 } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  desiredOrdinals,
+  isBeyondReplicas,
+  podNameOf,
+} from '../../../../core/api/ordinal/members.ts';
 import { ordinalsIn, parseOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
@@ -21,11 +26,6 @@ import { rivalLeadersDueMs } from '../leader/leader-record.ts';
 import { NO_LEADER, noLeaderDueMs, noLeaderMessage } from '../leader/no-leader.ts';
 import { OTHER_BUDGET_CONDITION, type BudgetReport } from '../membership/other-budgets.ts';
 import { listedOrdinals } from '../ordinals.ts';
-import {
-  desiredOrdinals,
-  isBeyondReplicas,
-  podNameOf,
-} from '../../../../core/api/ordinal/members.ts';
 
 export const SYNC_FAILED = 'SyncFailed';
 

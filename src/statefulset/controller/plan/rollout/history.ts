@@ -3,12 +3,12 @@
 import type { ControllerRevision } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { recordedRollout } from '../../../../core/api/ordinal/restored-revisions.ts';
 import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { listedOrdinals } from '../ordinals.ts';
-import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { recordedRollout } from '../../../../core/api/ordinal/restored-revisions.ts';
 
 export interface RolloutHistory {
   /** The members that this rollout has updated to its revision. */

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { Pod, StatefulSet } from '../../../../core/api/generated/types.ts';
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { startsRecreation } from './recreate.ts';
 import { plan } from '../plan.ts';
+import { statusDiffers } from '../status.ts';
 import {
   DEFAULT_OPTIONS,
   NOW_MS,
@@ -14,7 +14,7 @@ import {
   waitTexts,
   type PodCondition,
 } from '../testing/set-builder.ts';
-import { statusDiffers } from '../status.ts';
+import { startsRecreation } from './recreate.ts';
 
 const OPTIONS = { ...DEFAULT_OPTIONS, recreate: true, emulatedVersion: '1.37' as const };
 const recreate = { updateStrategy: { type: 'Recreate' } };

@@ -6,10 +6,10 @@ import { PENDING } from '../../../../core/api/meta/kstatus.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { isStallReason } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
-import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Plan, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { countStatus } from '../status.ts';
 import {

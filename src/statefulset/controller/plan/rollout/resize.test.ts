@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { RESIZING_ANNOTATION } from '../identity.ts';
-import { resizeRefusedAnnotation } from './resize.ts';
 import { buildRevision } from '../revisions.ts';
+import type { Plan } from '../snapshot.ts';
 import { actionsOf, planForPods } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildMember, buildSet, waitTexts } from '../testing/set-builder.ts';
-import type { Plan } from '../snapshot.ts';
+import { resizeRefusedAnnotation } from './resize.ts';
 
 type Resources = Container['resources'];
 

@@ -1,11 +1,11 @@
 // Applies a template's container CPU and memory to a running pod.
-import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { podQosClass } from '../../../../core/api/core/pod/pod-resources.ts';
 import {
   resizeNeedsRestart,
   listsWithRemovedEntries,
   withoutCpuAndMemory,
 } from '../../../../core/api/core/pod/resize-rules.ts';
+import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
 

@@ -3,19 +3,19 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { parseRanges, type Range } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
-import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
-import { podSummariesOf, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
-import { ordinalOf } from '../identity.ts';
-import { effectiveRevisionOf } from '../member.ts';
-import { isLeaving } from '../membership/hooks.ts';
-import { noSpareMemberMessage } from '../membership/quorum.ts';
 import {
   desiredOrdinals,
   ordinalStart,
   ordinalsWithOffline,
 } from '../../../../core/api/ordinal/members.ts';
+import { parseRanges, type Range } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
+import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
+import { podSummariesOf, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
+import { ordinalOf } from '../identity.ts';
+import { effectiveRevisionOf } from '../member.ts';
+import { isLeaving } from '../membership/hooks.ts';
+import { noSpareMemberMessage } from '../membership/quorum.ts';
 import type { Action, Snapshot, PlanStage } from '../snapshot.ts';
 import { maxUnavailableOf } from '../update.ts';
 import { groupSetToWaitFor } from './group.ts';

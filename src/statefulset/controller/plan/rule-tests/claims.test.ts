@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { StatefulSet, Volume } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { buildClaims, storageMatches, volumesWithClaims } from '../claims.ts';
 import { claimName, claimNames } from '../../../../core/api/ordinal/members.ts';
+import { buildClaims, storageMatches, volumesWithClaims } from '../claims.ts';
 import { claimMatchesPolicy, claimWithPolicy, hasUnexpectedController } from '../retention.ts';
 import {
   actionsOf,

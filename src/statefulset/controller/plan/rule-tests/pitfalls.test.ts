@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { StatefulSet } from '../../../../core/api/generated/types.ts';
 import { claimWithPolicy } from '../retention.ts';
+import { finishStatus } from '../status.ts';
 import {
   buildSetWithClaims,
   claimsIn,
@@ -14,7 +15,6 @@ import {
   storedClaim,
   plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
-import { finishStatus } from '../status.ts';
 import {
   buildMember,
   buildSet,

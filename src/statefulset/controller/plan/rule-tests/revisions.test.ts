@@ -1,15 +1,15 @@
 // Proofs of section 7 of the rules that need no server: which revision, from what, how many.
 import { describe, expect, it } from 'vitest';
-import type { ControllerRevision, StatefulSet } from '../../../../core/api/generated/types.ts';
 import { templateDefaults } from '../../../../core/api/core/pod/pod-defaults.ts';
+import type { ControllerRevision, StatefulSet } from '../../../../core/api/generated/types.ts';
 import { selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { buildMemberPod } from '../new-pod.ts';
 import {
   dataText,
   revisionHash,
   sortRevisions,
 } from '../../../../core/workload/plan/revision-data.ts';
+import { buildMemberPod } from '../new-pod.ts';
 import {
   isRevisionOfSet,
   buildRevision,

@@ -1,8 +1,8 @@
 // Proofs of section 8 of the rules that need no server: what is counted, and when it is written.
 import { describe, expect, it } from 'vitest';
 import type { StatefulSet, StatefulSetStatus } from '../../../../core/api/generated/types.ts';
-import { planForPods, members, OPTIONS_137 } from '../testing/rules-test-kit.ts';
 import { finishStatus, statusDiffers } from '../status.ts';
+import { planForPods, members, OPTIONS_137 } from '../testing/rules-test-kit.ts';
 import {
   buildMember,
   buildSet,

@@ -10,6 +10,7 @@ import { deepFreeze, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { ownerReferenceToSet } from '../identity.ts';
 import { plan } from '../plan.ts';
+import type { Action, EngineOptions, Plan, Snapshot } from '../snapshot.ts';
 import {
   actionTexts,
   buildMember,
@@ -18,7 +19,6 @@ import {
   DEFAULT_OPTIONS,
   type PodCondition,
 } from './set-builder.ts';
-import type { Action, EngineOptions, Plan, Snapshot } from '../snapshot.ts';
 
 export const parallel = { podManagementPolicy: 'Parallel' };
 

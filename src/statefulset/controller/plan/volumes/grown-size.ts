@@ -2,10 +2,10 @@
 // (OS-415), because a new member copies their data faster than its volume could be expanded.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { claimName, ordinalsWithOffline } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { ordinalOf } from '../identity.ts';
-import { claimName, ordinalsWithOffline } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { isSmallerSize, withRequestedSize, requestedSizeOf } from './claim-size.ts';
 

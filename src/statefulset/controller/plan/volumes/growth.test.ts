@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import type { Snapshot } from '../snapshot.ts';
 import {
   claimsIn,
   claimTemplate,
@@ -18,7 +19,6 @@ import {
   NOW_MS,
   type PodCondition,
 } from '../testing/set-builder.ts';
-import type { Snapshot } from '../snapshot.ts';
 
 const sized = (storage: string) => ({ resources: { requests: { storage } } });
 

@@ -1,9 +1,9 @@
 // Step 4, for OrdinalSets only: expands PVCs that request less than their template (OS-401).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { claimName } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { claimName } from '../../../../core/api/ordinal/members.ts';
 import { isLeftByMigration } from '../claims.ts';
 import type { Member } from '../member.ts';
 import { isBroken } from '../rollout/pod-health.ts';

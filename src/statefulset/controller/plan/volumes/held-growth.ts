@@ -3,9 +3,9 @@
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
 import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
-import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';

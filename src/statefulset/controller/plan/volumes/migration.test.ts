@@ -3,7 +3,6 @@ import { expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { OLD_VOLUME_ANNOTATION } from '../claims.ts';
-import { COPIED_ANNOTATION, MIGRATION_SET_ANNOTATION, UNCHECKED_ANNOTATION } from './migration.ts';
 import {
   actionsOf,
   claimsIn,
@@ -14,6 +13,7 @@ import {
   plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
 import { buildMember, buildSet, buildSnapshot, NOW_MS, waitTexts } from '../testing/set-builder.ts';
+import { COPIED_ANNOTATION, MIGRATION_SET_ANNOTATION, UNCHECKED_ANNOTATION } from './migration.ts';
 
 type Annotations = Record<string, string>;
 

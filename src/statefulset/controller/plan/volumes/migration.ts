@@ -4,6 +4,12 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  claimName,
+  claimNames,
+  desiredOrdinals,
+  podNameOf,
+} from '../../../../core/api/ordinal/members.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
@@ -11,12 +17,6 @@ import { deletedWith, UNEXAMINED } from '../../../../core/volume-guard/plan/reas
 import { buildClaims, needsStorageClassChange, OLD_VOLUME_ANNOTATION } from '../claims.ts';
 import { parsePodName, ownerReferenceToSet } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
-import {
-  claimName,
-  claimNames,
-  desiredOrdinals,
-  podNameOf,
-} from '../../../../core/api/ordinal/members.ts';
 import type { ClaimMigration, Snapshot, PlanStage, MemberTask, Wait } from '../snapshot.ts';
 import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
 import { isSmallerSize, requestedSizeOf, withAtLeastSizeOf } from './claim-size.ts';

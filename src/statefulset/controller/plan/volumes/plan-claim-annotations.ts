@@ -2,15 +2,15 @@
 // created (OS-205, OS-411, OS-412), and restores lost labels (OS-103). This restarts no pod.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { legacyOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
-import { planOutdatedMarks } from './abandoned-migration.ts';
-import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, claimTemplateHash } from './claim-marks.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
-import { withRestoredLabels } from '../membership/lost-labels.ts';
 import { buildClaims } from '../claims.ts';
 import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
-import { podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { withRestoredLabels } from '../membership/lost-labels.ts';
 import type { ClaimChanges, Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
+import { planOutdatedMarks } from './abandoned-migration.ts';
+import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, claimTemplateHash } from './claim-marks.ts';
 import { mayBeFromTemplate } from './unbound-claims.ts';
 
 /**

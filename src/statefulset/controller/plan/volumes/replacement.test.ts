@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { buildClaims } from '../claims.ts';
-import { volumeReplacementStepOf } from './replacement.ts';
 import { findMembers } from '../find-members.ts';
 import {
   buildOrdinalSet,
@@ -12,6 +11,7 @@ import {
   storedClaim,
 } from '../testing/rules-test-kit.ts';
 import { buildSnapshot } from '../testing/set-builder.ts';
+import { volumeReplacementStepOf } from './replacement.ts';
 
 const volumeClaimTemplates = [{ metadata: { name: 'data' } }];
 type State = 'ready' | 'unready' | { readySeconds: number };

@@ -5,9 +5,9 @@ import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
+import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import type { Member } from '../member.ts';
 import { deletionOrHookAction } from '../membership/hooks.ts';
 import type { Action, Snapshot } from '../snapshot.ts';

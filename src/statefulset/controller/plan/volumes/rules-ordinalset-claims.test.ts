@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { OLD_REVISION } from '../testing/set-builder.ts';
 import {
   buildOrdinalSet,
   claimOwners,
@@ -18,6 +17,7 @@ import {
   storedClaim,
   plannedActionTexts,
 } from '../testing/rules-test-kit.ts';
+import { OLD_REVISION } from '../testing/set-builder.ts';
 
 describe('claims', () => {
   it('OS-324: lose their pod owner reference when the set is scaled up again, even if a lower pod is unready', () => {

@@ -1,8 +1,8 @@
 // Detects PVC name collisions, such as between template `a` of the set `b-c` and template `a-b` of
 // the set `c`. Both sets would write to the same volume, so only the older set may use the names
 // (OS-409).
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 
 /** A set and template that would produce the same PVC names, if they exist. */
 export interface NameCollision {

@@ -6,8 +6,8 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { GATES } from './gates.ts';
 import { plan } from '../plan.ts';
+import type { Snapshot } from '../snapshot.ts';
 import {
   DEFAULT_OPTIONS,
   NEW_REVISION,
@@ -18,7 +18,7 @@ import {
   waitTexts,
   type PodCondition,
 } from '../testing/set-builder.ts';
-import type { Snapshot } from '../snapshot.ts';
+import { GATES } from './gates.ts';
 
 const STEADY = { revisions: { current: NEW_REVISION, update: NEW_REVISION, collisionCount: 0 } };
 const READY = 'status.conditions[Ready].status = True';

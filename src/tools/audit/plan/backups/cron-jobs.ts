@@ -18,10 +18,10 @@ import { isAnyUnread, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from 
 import { permittedAgeMs } from '../max-age.ts';
 import { CLAIM_USER_RESOURCES, type Volume } from '../volume.ts';
 import { intervalOf } from './interval.ts';
-import { handlesBackups } from './ordinal/calls.ts';
-import type { BackupSource, BackupCopy, DoubtfulBackup, BackupEvidence } from './source.ts';
 import { namedServers, type ServerName } from './named-servers.ts';
 import { mountedNfsFolders, nfsFolderOf } from './nfs-folders.ts';
+import { handlesBackups } from './ordinal/calls.ts';
+import type { BackupSource, BackupCopy, DoubtfulBackup, BackupEvidence } from './source.ts';
 
 const COPIES_FILES = /(?<![a-z])(backups?|restic|kopia|borg(matic)?)(?![a-z])/;
 

@@ -1,6 +1,7 @@
 // Asks all backup tools about a volume, and decides which of their copies count.
 import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import { changesFilesInPlace } from '../../../catalog/plan/contents.ts';
+import { hasFilesOnOtherClaim } from '../companions.ts';
 import { databaseOn } from '../content.ts';
 import { isAnyUnread, type Inventory } from '../inventory.ts';
 import { permittedAgeMs } from '../max-age.ts';
@@ -20,7 +21,6 @@ import { volumeSnapshots } from './snapshots.ts';
 import type { BackupCopy, DoubtfulBackup } from './source.ts';
 import { velero } from './velero/velero.ts';
 import { volsync } from './volsync.ts';
-import { hasFilesOnOtherClaim } from '../companions.ts';
 
 export const BACKUP_SOURCES = [
   ordinalSchedules,

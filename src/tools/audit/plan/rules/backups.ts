@@ -6,12 +6,12 @@ import { append } from '../../../../core/base/pure/lists.ts';
 import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { kindAndNameOf, listText } from '../../../lint/plan/object-names.ts';
+import { exclusionsOf } from '../backups/exclusions.ts';
 import { isExpendable, managingResourcesOf, serverKeyOf } from '../content.ts';
 import type { AuditedVolume, AuditFinding, AuditRule, AuditInput } from '../finding.ts';
 import { DEFAULT_MAX_AGE_MS } from '../max-age.ts';
 import { isBound, isLeftByMove, isTemporary } from '../volume.ts';
 import { isUnused } from './unused.ts';
-import { exclusionsOf } from '../backups/exclusions.ts';
 
 export const needsBackup = (volume: AuditedVolume) =>
   isBound(volume) && !isTemporary(volume) && !isLeftByMove(volume) && !volume.backups.isTarget;

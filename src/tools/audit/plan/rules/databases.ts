@@ -1,8 +1,8 @@
 // Finds databases that may look persistent, but keep their data outside any PVC: on a node, on NFS
 // or in memory.
-import type { PersistenceOption } from '../../../catalog/plan/database.ts';
-import { isTurnedOff } from '../../../catalog/plan/data/persistence.ts';
 import { hasPvc } from '../../../catalog/plan/data/data-directories.ts';
+import { isTurnedOff } from '../../../catalog/plan/data/persistence.ts';
+import type { PersistenceOption } from '../../../catalog/plan/database.ts';
 import { inlineVolumesOf } from '../databases.ts';
 import type { AuditRule } from '../finding.ts';
 

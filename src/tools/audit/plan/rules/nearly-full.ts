@@ -9,10 +9,10 @@ import {
 } from '../../../../core/api/storage/volume-usage.ts';
 import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
+import { resizedClaims } from '../../../owners/plan/resized-claims.ts';
 import type { AuditRule } from '../finding.ts';
 import { listOf, type Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
-import { resizedClaims } from '../../../owners/plan/resized-claims.ts';
 
 const WARNING_PERCENT = 85;
 const ERROR_PERCENT = 95;

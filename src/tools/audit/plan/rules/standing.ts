@@ -1,7 +1,7 @@
 // Applies the standing rules of `lint`, which need no change to judge, to the objects of a cluster.
 import { dataCategoryOf } from '../../../catalog/plan/contents.ts';
-import { changeOf } from '../../../lint/plan/change.ts';
 import { outlivesPod } from '../../../catalog/plan/data/data-directories.ts';
+import { changeOf } from '../../../lint/plan/change.ts';
 import { findProblems } from '../../../lint/plan/find-problems.ts';
 import { RULE_NAMES } from '../../../lint/plan/finding.ts';
 import { RULE_TRAITS } from '../../../lint/plan/rule-traits.ts';

@@ -15,9 +15,10 @@ import {
   isAlreadyExists,
   isConflict,
   isForbidden,
+  isNotFound,
   isNotFoundOrConflict,
+  StatusError,
 } from '../../../../core/api/meta/status-error.ts';
-import { isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { blockerSelects } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { jobs } from '../../../../core/api/other-resources.ts';
@@ -27,23 +28,23 @@ import type { Client } from '../../../../core/client/client.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
-import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { NodeWait } from '../../../../core/volume-copy/node-wait.ts';
 import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
+import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { sha256 } from '../../format/backup-format.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import {
   BEFORE_BLOCKER_LABEL,
-  RESTORED_BY_ANNOTATION,
   blockerPod,
   isBlockerActive,
   occupiesNode,
+  RESTORED_BY_ANNOTATION,
+  withClaims,
 } from '../plan/blocker-pod.ts';
-import { withClaims } from '../plan/blocker-pod.ts';
 import { isPodOf, type ClaimWorkload } from './claim-workloads.ts';
 
 /**

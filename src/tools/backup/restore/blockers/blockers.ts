@@ -1,16 +1,21 @@
 // Keeps the workloads of one namespace from starting on the PVCs that a restore writes.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  isTerminating,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { isPartlyRestored } from '../../../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { type OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../../core/volume-guard/plan/reason.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { isSuspendedFor, resumeCommands } from '../../../owners/plan/suspension.ts';
 import { resumeOwners } from '../../../owners/suspend-owners.ts';
-import { type OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { allOrFirstError } from '../../all-or-first-error.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { claimFacts, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
@@ -21,10 +26,21 @@ import {
   withClaims,
 } from '../plan/blocker-pod.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
-import { claimWorkloads, blockerObstacle, listWorkloads } from './claim-workloads.ts';
-import type { LiveAndStoredWorkloads, ClaimWorkload } from './claim-workloads.ts';
-import { blockerNameOf, isUsedByOtherRestore, patchPod, createBlocker } from './blocker.ts';
-import { removeBlocker, replacePendingPods } from './blocker.ts';
+import {
+  blockerNameOf,
+  createBlocker,
+  isUsedByOtherRestore,
+  patchPod,
+  removeBlocker,
+  replacePendingPods,
+} from './blocker.ts';
+import {
+  blockerObstacle,
+  claimWorkloads,
+  listWorkloads,
+  type ClaimWorkload,
+  type LiveAndStoredWorkloads,
+} from './claim-workloads.ts';
 import { stopPodsUsingClaims } from './stop-pods-using-claims.ts';
 import { readWorkloadOwners, stopUnblockableWorkloads } from './unblocked-workloads.ts';
 

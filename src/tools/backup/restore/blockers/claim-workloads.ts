@@ -2,21 +2,25 @@
 // which their owner may apply at any moment.
 import type { LabelSelector, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
-import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  isTerminating,
+  nameOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { cronJobs, daemonSets, jobs } from '../../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { deployments, statefulSets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import { withAcceptedSpecs } from '../../../../core/workload/accepted-set.ts';
 import { POD_NAME_LABEL } from '../../../../core/volume-copy/plan/member.ts';
+import { withAcceptedSpecs } from '../../../../core/workload/accepted-set.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { namedClaims, namedPodTemplatesOf } from '../../objects/claim-users.ts';
 import { isSet, overrideVariantsOf } from '../../objects/set-objects.ts';
-import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { isTemporaryObject, isUserCreated } from '../../objects/stored-objects.ts';
 
 export interface ClaimWorkload {

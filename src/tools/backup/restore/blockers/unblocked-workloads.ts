@@ -5,14 +5,20 @@ import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts'
 import { sleep, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { apiOf, asOwner, findOwners } from '../../../owners/find-owners.ts';
-import { canSuspend, isSuspended, isSuspendedByOrdinal } from '../../../owners/plan/suspension.ts';
-import { fluxParentWarnings } from '../../../owners/plan/flux-parents.ts';
-import { resumeCommands, suspendCommands, type Owner } from '../../../owners/plan/suspension.ts';
-import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import type { ClaimWorkload } from './claim-workloads.ts';
+import { apiOf, asOwner, findOwners } from '../../../owners/find-owners.ts';
+import { fluxParentWarnings } from '../../../owners/plan/flux-parents.ts';
+import {
+  canSuspend,
+  isSuspended,
+  isSuspendedByOrdinal,
+  resumeCommands,
+  suspendCommands,
+  type Owner,
+} from '../../../owners/plan/suspension.ts';
+import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
+import type { ClaimWorkload } from './claim-workloads.ts';
 
 /** The owners of the workloads, and then the workloads themselves, which own their pods. */
 export async function readWorkloadOwners(

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { statusError } from '../../../../core/api/meta/status-error.ts';
-import { bindingOf, withExistingClasses } from './restore-class.ts';
+import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
+import { bindingOf, withExistingClasses } from './restore-class.ts';
 
 const STORAGE = { metadata: { name: 'disk' }, provisioner: 'a.test' };
 const fast = (driverName: string) => ({

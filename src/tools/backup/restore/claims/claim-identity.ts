@@ -14,18 +14,18 @@ import {
   isNotFound,
   isNotFoundOrConflict,
 } from '../../../../core/api/meta/status-error.ts';
+import {
+  INCOMPLETE_RESTORE_ANNOTATION,
+  restoredFromOf,
+} from '../../../../core/api/ordinal/restore-marks.ts';
 import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
+import type { Blockers } from '../blockers/blockers.ts';
 import { deletedOrReplacedClaims } from '../plan/claim-state.ts';
 import { viewNamespace } from './claim-facts.ts';
-import type { Blockers } from '../blockers/blockers.ts';
-import {
-  INCOMPLETE_RESTORE_ANNOTATION,
-  restoredFromOf,
-} from '../../../../core/api/ordinal/restore-marks.ts';
 
 const interferenceError = (claim: PersistentVolumeClaim, what: string) =>
   new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was not restored, because ${what}`, {

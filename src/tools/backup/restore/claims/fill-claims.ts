@@ -8,12 +8,14 @@ import {
   nameOf,
   namespaceOf,
   uidOf,
+  type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isConflict, isNotFound } from '../../../../core/api/meta/status-error.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { RESTORED_FROM, RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { examineClaim, VolumeNotEmptyError } from '../../../../core/volume-copy/examine-volume.ts';
@@ -22,15 +24,14 @@ import {
   mountAll,
   mountPathOf,
   type Helper,
+  type HelperRequest,
 } from '../../../../core/volume-copy/helper-job.ts';
-import type { HelperRequest } from '../../../../core/volume-copy/helper-job.ts';
-import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
-import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { finishVolumeReturns } from '../../../../core/volume-guard/return-volume.ts';
+import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
+import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import { notEmptyText } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
 import {
@@ -43,14 +44,18 @@ import {
   type EmptinessProof,
   deletedWith,
 } from '../../../../core/volume-guard/plan/reason.ts';
+import { finishVolumeReturns } from '../../../../core/volume-guard/return-volume.ts';
 import { transferAll } from '../../all-or-first-error.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers, mountRequestsOf, type ClaimUser } from '../../objects/claim-users.ts';
+import type { Blockers } from '../blockers/blockers.ts';
+import { liveSet } from '../in-place/restored-members.ts';
 import { claimState } from '../plan/claim-state.ts';
+import { awaitBinding } from './await-binding.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
-import type { Blockers } from '../blockers/blockers.ts';
+import { FILLED_UID, markFilled } from './filled-claims.ts';
 import {
   setUnfinishedCopyAnnotation,
   checkVolumeWritable,
@@ -61,11 +66,6 @@ import {
   cleanupContextOf,
 } from './new-volumes.ts';
 import { bindingOf } from './restore-class.ts';
-import type { Client } from '../../../../core/client/client.ts';
-import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
-import { liveSet } from '../in-place/restored-members.ts';
-import { FILLED_UID, markFilled } from './filled-claims.ts';
-import { awaitBinding } from './await-binding.ts';
 
 /**
  * Which existing volumes a new PVC may bind to. `own-data`: empty volumes, or the PVC's own volume,

@@ -13,11 +13,11 @@ import {
 import { volumeSnapshotClasses } from '../../../../core/api/snapshot/snapshot-resources.ts';
 import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import type { Client } from '../../../../core/client/client.ts';
-import { listAll } from '../../../../core/client/list-all.ts';
-import { readDriverNames } from '../../../../core/client/csi-drivers.ts';
-import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { readDriverNames } from '../../../../core/client/csi-drivers.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';

@@ -19,6 +19,7 @@ import { persistentVolumes, persistentVolumeClaims } from '../../../../core/api/
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import { retryOnConflict } from '../../../../core/client/retry-on-conflict.ts';
 import { emptyVolumeScript } from '../../../../core/volume-copy/archive-scripts.ts';
 import {
   examineClaim,
@@ -31,7 +32,6 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { returnVolume, claimLeftBoundText } from '../../../../core/volume-guard/return-volume.ts';
 import {
   volumeOfClaim,
   deleteClaim,
@@ -47,6 +47,7 @@ import {
   writable,
   BOUND_BY_CONTROLLER,
 } from '../../../../core/volume-guard/plan/reason.ts';
+import { returnVolume, claimLeftBoundText } from '../../../../core/volume-guard/return-volume.ts';
 import { archiveFormatOf } from '../../objects/claim-users.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import {
@@ -54,10 +55,9 @@ import {
   UNFINISHED_COPY_ANNOTATION,
   NAMED_VOLUME_ANNOTATION,
 } from '../plan/own-volume.ts';
+import { awaitBinding } from './await-binding.ts';
 import { rereadClaim, patchClaim } from './claim-identity.ts';
 import type { ClaimBinding } from './restore-class.ts';
-import { retryOnConflict } from '../../../../core/client/retry-on-conflict.ts';
-import { awaitBinding } from './await-binding.ts';
 
 /**
  * After a failure or Ctrl-C, the command waits this long for a helper pod that is checking whether

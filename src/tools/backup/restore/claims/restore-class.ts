@@ -13,21 +13,21 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { storageClasses } from '../../../../core/api/resources.ts';
-import { bytesOf } from '../../../../core/api/storage/volume-usage.ts';
-import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
+import { classOf } from '../../../../core/api/storage/match-volume.ts';
+import { bytesOf } from '../../../../core/api/storage/volume-usage.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
-import { quoted } from '../../../../core/base/pure/command.ts';
+import { isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { ownVolumeOf, namedVolumeOf } from '../plan/own-volume.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
+import { ownVolumeOf, namedVolumeOf } from '../plan/own-volume.ts';
 import { withUsableAttributesClasses } from './attributes-class.ts';
 
 type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;

@@ -6,8 +6,8 @@ import {
   nameOf,
   namespaceOf,
   uidOf,
+  type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { StatusError } from '../../../../core/api/meta/status-error.ts';
 import { hasKeptData } from '../../../../core/api/ordinal/restore-marks.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
@@ -16,12 +16,12 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace, claimUsers } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
-import type { ClaimsRestore, ExistingVolumePolicy } from './fill-claims.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
-import { keptDataText } from './new-volumes.ts';
-import { restoreClaims } from './restore-claims.ts';
 import type { RestoreQueue } from '../objects/restore-queue.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
+import type { ClaimsRestore, ExistingVolumePolicy } from './fill-claims.ts';
+import { keptDataText } from './new-volumes.ts';
+import { restoreClaims } from './restore-claims.ts';
 
 const NOT_WRITTEN_AGAIN =
   'no data was written to these PVCs, which were restored from this backup before and may have ' +

@@ -7,6 +7,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import {
   activeOrdinalsOf,
@@ -16,17 +17,16 @@ import {
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
+import { subjectObjects } from '../../objects/named-objects.ts';
 import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet, ordinalInName } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { workloadKeyOf } from '../claims/unmounted-claims.ts';
-import { owningDatabaseOf } from '../operators/own-databases.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isCoordinationRecord } from '../in-place/coordination-records.ts';
+import { owningDatabaseOf } from '../operators/own-databases.ts';
 import { synchronousMembersIn } from './patroni.ts';
-import { subjectObjects } from '../../objects/named-objects.ts';
 
 /** What the namespace of the copy has now. */
 interface PresentCopy {

@@ -15,6 +15,7 @@ import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { backupScopeOf } from '../../format/backup-format.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
+import { isSetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { apiGroupOf } from '../../objects/stored-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
@@ -22,10 +23,9 @@ import { listWorkloads } from '../blockers/claim-workloads.ts';
 import { viewNamespace } from '../claims/claim-facts.ts';
 import { patchClaim } from '../claims/claim-identity.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { serversUsing } from './backup-for-copy.ts';
-import { refreshCommand, type DecidedRestore } from '../restore-command.ts';
-import { isSetName } from '../../objects/set-name.ts';
 import { DIRECTION_HINT } from '../precautions/check-direction.ts';
+import { refreshCommand, type DecidedRestore } from '../restore-command.ts';
+import { serversUsing } from './backup-for-copy.ts';
 
 /** On a PVC of a copy: its own UID, once the workload that may change its data has existed. */
 const STARTED_UID = 'ordinal.dev/started-uid';

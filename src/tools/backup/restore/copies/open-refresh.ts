@@ -3,24 +3,23 @@
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
+import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
-import { type SetName } from '../../objects/set-name.ts';
+import { isSetName, type SetName } from '../../objects/set-name.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import { restoreArguments } from '../../plan/restore-record.ts';
 import { listBlockingRestores } from '../../unfinished/read-unfinished.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
 import { viewNamespace } from '../claims/claim-facts.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
-import { restoreRecordFor, type DecidedRestore } from '../restore-command.ts';
-import { isolationOf } from '../isolated/storage-access.ts';
-import { backupForCopy, partsOfCopy, withSetName } from './backup-for-copy.ts';
-import type { Client } from '../../../../core/client/client.ts';
 import { objectsToRestore } from '../isolated/isolated-objects.ts';
+import { isolationOf } from '../isolated/storage-access.ts';
 import { selectionOf, type RestoreDecision } from '../plan/decide-restore.ts';
-import { isSetName } from '../../objects/set-name.ts';
+import { restoreRecordFor, type DecidedRestore } from '../restore-command.ts';
+import { backupForCopy, partsOfCopy, withSetName } from './backup-for-copy.ts';
 
 export interface Refresh {
   /** The backup under the original's names, without what the copy does not use. */

@@ -15,12 +15,12 @@ import { configMaps } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
-import { objectCreator } from '../objects/create-objects.ts';
 import {
   isConfigurationRecord,
   synchronousMembersIn,
   WITHOUT_DATABASE,
 } from '../copies/patroni.ts';
+import { objectCreator } from '../objects/create-objects.ts';
 
 const OF_MANIFESTS = ['kubectl.kubernetes.io/last-applied-configuration', HELM_RELEASE_NAME];
 

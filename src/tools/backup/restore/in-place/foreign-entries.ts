@@ -1,6 +1,7 @@
 // Several applications may share one volume, each through its own `subPath`. A restore in place
 // replaces the whole volume, so it first makes sure that the volume has nothing else.
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
 import { STAGING_DIRECTORY } from '../../../../core/volume-copy/archive-scripts.ts';
@@ -11,7 +12,6 @@ import {
   STORAGE_ENTRIES,
 } from '../../../../core/volume-guard/plan/storage-entries.ts';
 import { isSet } from '../../objects/set-objects.ts';
-import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { containersOf, podSpecsOf } from '../../objects/shared-volumes.ts';
 
 /** Enough to show whose files they are. */

@@ -1,17 +1,17 @@
 // Finds out for a dry run whether the data of a backup fits into the present volumes.
-import { bytesOf } from '../../../../core/api/storage/volume-usage.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { formatBytes } from '../../../../core/api/meta/byte-size.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { bytesOf } from '../../../../core/api/storage/volume-usage.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isReadWriteOncePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { forbidsSecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
+import { withStorageAccess } from '../isolated/storage-access.ts';
 import { VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
-import { forbidsSecondMount } from '../../../../core/volume-copy/second-mount.ts';
-import { withStorageAccess } from '../isolated/storage-access.ts';
 
 const sizeOf = ({ spec, status }: PersistentVolumeClaim) =>
   bytesOf(status?.capacity ?? spec?.resources?.requests);

@@ -9,6 +9,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
+import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import { isDividedSet, isStopped, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import {
@@ -17,6 +18,7 @@ import {
 } from '../../../../core/api/ordinal/restore-marks.ts';
 import { secrets } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { moveObstacle } from '../../create/backup-objects.ts';
@@ -31,21 +33,19 @@ import { subjectObjects } from '../../objects/named-objects.ts';
 import { CLAIM_SUBJECT, withOtherSetKind, type SetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
+import { isExcluded } from '../../plan/excluded-claims.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
-import { activePodsUsing, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-workloads.ts';
 import { canBeStopped, stopAdvice } from '../blockers/stop-pods-using-claims.ts';
+import { activePodsUsing, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
+import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
+import { checkDatabase } from '../operators/check-own-databases.ts';
+import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
+import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
 import { mountsOtherPart, sharedVolumeAdvice } from './foreign-entries.ts';
 import { operatedSets, surplusMembers, type OperatedSet } from './operated-sets.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
-import { checkDatabase } from '../operators/check-own-databases.ts';
-import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
-import { isExcluded } from '../../plan/excluded-claims.ts';
-import type { Client } from '../../../../core/client/client.ts';
-import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
 import { refuseUnsafeStops } from './unsafe-stops.ts';
-import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
-import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
 
 export interface InPlacePlan {
   /** The workloads that use the PVCs: as they are now, or else as in the backup. */

@@ -16,6 +16,7 @@ import { nodes, persistentVolumes } from '../../../../core/api/resources.ts';
 import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { poll, pollUntilDefined } from '../../../../core/client/poll.ts';
@@ -23,7 +24,6 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { activePodsUsing } from '../claims/claim-facts.ts';
 

@@ -10,12 +10,20 @@ import {
   nameOf,
   namespacedName,
   namespaceOf,
+  type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { dataRecordsOf, LAST_RESTORE } from '../../../../core/api/ordinal/data-records.ts';
-import type { DataRecords } from '../../../../core/api/ordinal/data-records.ts';
+import {
+  dataRecordsOf,
+  LAST_RESTORE,
+  type DataRecords,
+} from '../../../../core/api/ordinal/data-records.ts';
+import {
+  activeOrdinalsOf,
+  memberClaimParts,
+  ordinalsOf,
+} from '../../../../core/api/ordinal/members.ts';
 import {
   configMaps,
   persistentVolumeClaims,
@@ -28,11 +36,6 @@ import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
 import { operatedObjects } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
-import {
-  activeOrdinalsOf,
-  memberClaimParts,
-  ordinalsOf,
-} from '../../../../core/api/ordinal/members.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import type { NamespaceView } from '../claims/claim-facts.ts';

@@ -2,37 +2,37 @@
 // restore picks such a backup unless it is named.
 import { uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import {
   operationContextOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { backupObjects } from '../../create/backup-objects.ts';
+import type { BackupOutput } from '../../create/part-writer.ts';
+import { writeBackup } from '../../create/write-backup.ts';
 import { describeBackups, isReplacedDataOfCopy } from '../../format/backup-description.ts';
 import { scopeName, backupScopeOf } from '../../format/backup-format.ts';
-import { backupObjects } from '../../create/backup-objects.ts';
+import { readClusterIdentity, clusterOriginOf } from '../../format/cluster-id.ts';
+import { subjectObjects } from '../../objects/named-objects.ts';
+import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
+import { isClaim } from '../../objects/stored-objects.ts';
+import { isRestic } from '../../plan/restic-names.ts';
 import { type RestoreRecord, undoArguments } from '../../plan/restore-record.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
-import type { BackupLocation } from '../../storage/backup-location.ts';
-import { readClusterIdentity, clusterOriginOf } from '../../format/cluster-id.ts';
-import { coordinationRecords } from './coordination-records.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
-import { isFolder, isRemote, openLocation } from '../../storage/open-location.ts';
-import type { BackupOutput } from '../../create/part-writer.ts';
-import { isRestic } from '../../plan/restic-names.ts';
-import type { VolumeRefill } from './refill-volumes.ts';
-import { subjectObjects } from '../../objects/named-objects.ts';
-import { storedSubject } from './in-place-plan.ts';
-import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
-import { writeBackup } from '../../create/write-backup.ts';
-import type { RestoredMember } from './restored-members.ts';
-import { systemClock } from '../../../../core/base/clock.ts';
 import { removeBackups } from '../../retention/remove-old.ts';
 import { expiredDataOfCopy } from '../../retention/retention.ts';
+import type { BackupLocation } from '../../storage/backup-location.ts';
+import { isFolder, isRemote, openLocation } from '../../storage/open-location.ts';
+import { isRefreshOfCopy } from '../plan/decide-restore.ts';
 import { restoreRecordFor, backupPathOf, type DecidedRestore } from '../restore-command.ts';
 import type { ReplacedData } from '../restore-options.ts';
-import { isRefreshOfCopy } from '../plan/decide-restore.ts';
+import { coordinationRecords } from './coordination-records.ts';
+import { storedSubject } from './in-place-plan.ts';
+import type { VolumeRefill } from './refill-volumes.ts';
+import type { RestoredMember } from './restored-members.ts';
 
 export interface PreviousData {
   readonly record: RestoreRecord;

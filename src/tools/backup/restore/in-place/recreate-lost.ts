@@ -12,11 +12,11 @@ import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import { isUnexamined } from '../../../../core/volume-guard/plan/reason.ts';
 import { allOrFirstError } from '../../all-or-first-error.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
+import type { Blockers } from '../blockers/blockers.ts';
 import { viewNamespace } from '../claims/claim-facts.ts';
+import { restoreClaims } from '../claims/restore-claims.ts';
 import { claimState } from '../plan/claim-state.ts';
 import type { StoppedMemberHold } from './held-member.ts';
-import type { Blockers } from '../blockers/blockers.ts';
-import { restoreClaims } from '../claims/restore-claims.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { refuseUsedClaim } from './unused-claims.ts';
 

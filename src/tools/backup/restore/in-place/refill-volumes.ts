@@ -8,17 +8,19 @@ import {
   mountAll,
   mountPathOf,
   withHelper,
+  type Helper,
+  type HelperRequest,
+  type Shell,
 } from '../../../../core/volume-copy/helper-job.ts';
-import type { Helper, HelperRequest, Shell } from '../../../../core/volume-copy/helper-job.ts';
-import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import type { LossReason } from '../../../../core/volume-guard/plan/reason.ts';
-import { mountRequestsOf } from '../../objects/claim-users.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
-import type { RestoredMember, RestoredVolume } from './restored-members.ts';
 import type { BackupOutput } from '../../create/part-writer.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
 import type { PlannedReplacement } from '../../format/volume-data.ts';
+import { mountRequestsOf } from '../../objects/claim-users.ts';
 import { refuseForeignEntries } from './foreign-entries.ts';
+import type { RestoredMember, RestoredVolume } from './restored-members.ts';
 
 /** A helper for the member that mounts nothing. */
 export function helperFor(

@@ -13,6 +13,7 @@ import {
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
@@ -22,12 +23,13 @@ import {
   type LeasedJob,
 } from '../../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
+import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import {
   emptinessIfUnbound,
   type LossReason,
   UNEXAMINED,
 } from '../../../../core/volume-guard/plan/reason.ts';
-import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import { allOrFirstError, transferAll } from '../../all-or-first-error.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { listPods } from '../../objects/list-pods.ts';
@@ -41,6 +43,7 @@ import {
 import { mayHaveUnpackedFiles } from '../../plan/unfinished-restore.ts';
 import { listBlockingRestores } from '../../unfinished/read-unfinished.ts';
 import { patchPod } from '../blockers/blocker.ts';
+import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { assertOnlyHelpersUse, patchClaim } from '../claims/claim-identity.ts';
 import { keptDataText } from '../claims/new-volumes.ts';
 import {
@@ -49,9 +52,9 @@ import {
   RESTORED_BY_ANNOTATION,
 } from '../plan/blocker-pod.ts';
 import { hasUnsavedData } from '../plan/claim-state.ts';
-import { TerminatingClaimVolumes } from './terminating-claim-volumes.ts';
+import { ORIGINALS_ANNOTATION, originalsText } from '../plan/copy-record.ts';
+import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
 import { holdMemberStopped } from './held-member.ts';
-import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { assertNodeResponds, withLostNodeAdvice } from './lost-claims.ts';
 import type { PreviousData } from './previous-data.ts';
 import {
@@ -61,10 +64,7 @@ import {
 } from './recreate-lost.ts';
 import { helperFor, VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
-import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
-import { ORIGINALS_ANNOTATION, originalsText } from '../plan/copy-record.ts';
+import { TerminatingClaimVolumes } from './terminating-claim-volumes.ts';
 
 export interface DataReplacement extends BlockerOptions {
   readonly backup: ReadBackup;

@@ -3,17 +3,30 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
-import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { retryIfHelperLost } from '../../../../core/volume-copy/start-again.ts';
-import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { retryIfHelperLost } from '../../../../core/volume-copy/start-again.ts';
 import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
+import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { awaitApplication } from '../await-members.ts';
 import { missingProbeCaveat } from '../await-working.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { assertClaimsStillExist } from '../claims/claim-identity.ts';
+import { markClaimsOfStartedCopy } from '../copies/earlier-copy.ts';
+import { objectsForRefresh } from '../copies/open-refresh.ts';
+import { withRehearsalGate } from '../isolated/isolate-copy.ts';
+import { withStorageAccess } from '../isolated/storage-access.ts';
+import { restoreObjects } from '../objects/restore-objects.ts';
+import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
+import {
+  awaitOperators,
+  readOperatorManagedObjects,
+  type LiveObjectMap,
+} from '../operators/await-operators.ts';
+import { isRefreshOfCopy, isForCopy } from '../plan/decide-restore.ts';
+import type { PreparedRestore } from '../prepare-restore.ts';
 import { bindOwnVolumes } from './bind-own-volumes.ts';
 import {
   isCoordinationRecord,
@@ -25,20 +38,7 @@ import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreDataRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
-import { restoreObjects } from '../objects/restore-objects.ts';
-import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
-import {
-  awaitOperators,
-  readOperatorManagedObjects,
-  type LiveObjectMap,
-} from '../operators/await-operators.ts';
 import type { RestoredMember } from './restored-members.ts';
-import { markClaimsOfStartedCopy } from '../copies/earlier-copy.ts';
-import { withStorageAccess } from '../isolated/storage-access.ts';
-import { isRefreshOfCopy, isForCopy } from '../plan/decide-restore.ts';
-import type { PreparedRestore } from '../prepare-restore.ts';
-import { objectsForRefresh } from '../copies/open-refresh.ts';
-import { withRehearsalGate } from '../isolated/isolate-copy.ts';
 
 interface InPlace extends Pick<PreparedRestore, 'backup' | 'decision' | 'options' | 'refresh'> {
   readonly subject: SetName;

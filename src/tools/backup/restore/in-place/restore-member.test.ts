@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { statusError } from '../../../../core/api/meta/status-error.ts';
 import { checkMember } from '../operators/check-own-databases.ts';
-import { setOfMember } from './set-of-member.ts';
 import { isVolumeLost } from './lost-claims.ts';
+import { setOfMember } from './set-of-member.ts';
 
 const GROUP = 'databases.ordinal.dev';
 const owner = { apiVersion: `${GROUP}/v1alpha1`, kind: 'MongoDB', name: 'shop', uid: '1' };

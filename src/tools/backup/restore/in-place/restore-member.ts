@@ -2,25 +2,25 @@
 // missing.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { bindOwnVolumes } from './bind-own-volumes.ts';
+import type { SetName } from '../../objects/set-name.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { checkMember } from '../operators/check-own-databases.ts';
 import { membersWithMissingClaims } from '../plan/claim-state.ts';
+import type { DecidedRestore } from '../restore-command.ts';
+import { bindOwnVolumes } from './bind-own-volumes.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreClaimRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
-import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
-import type { SetName } from '../../objects/set-name.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { refuseUnsafeStops } from './unsafe-stops.ts';
-import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
-import type { DecidedRestore } from '../restore-command.ts';
 
 export interface MemberName {
   readonly set: SetName;

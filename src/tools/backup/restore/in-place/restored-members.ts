@@ -6,8 +6,8 @@ import {
   nameOf,
   namespacedName,
   namespaceOf,
+  type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalizer.ts';
@@ -15,11 +15,16 @@ import { statefulSets } from '../../../../core/api/resources.ts';
 import { isBlock } from '../../../../core/api/storage/volume-disk.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
 import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
+import { listVolumes } from '../../../../core/volume-guard/guard.ts';
+import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
+import { isClaim } from '../../objects/stored-objects.ts';
 import { backupBeingWritten } from '../../plan/unfinished-restore.ts';
+import { claimFacts, viewNamespace } from '../claims/claim-facts.ts';
+import { refuseTwoReservations } from '../claims/restore-class.ts';
 import {
   treatmentOf,
   type ClassifiedMember,
@@ -27,12 +32,7 @@ import {
   type ClassifiedClaim,
   claimState,
 } from '../plan/claim-state.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
-import { claimFacts, viewNamespace } from '../claims/claim-facts.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { isVolumeLost } from './lost-claims.ts';
-import { listVolumes } from '../../../../core/volume-guard/guard.ts';
-import { refuseTwoReservations } from '../claims/restore-class.ts';
 
 export interface RestoredVolume extends ClassifiedClaim {
   readonly files: StoredVolumeFiles;

@@ -16,10 +16,10 @@ import {
   isConflict,
 } from '../../../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { keepVolume } from '../../../../core/volume-guard/guard.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { activePodsUsing, viewNamespace } from '../claims/claim-facts.ts';
 import type { RestoredVolume } from './restored-members.ts';
 

@@ -16,8 +16,8 @@ import {
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { podsUsing } from '../../objects/claim-users.ts';
-import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { listPods } from '../../objects/list-pods.ts';
+import { isTemporaryObject } from '../../objects/stored-objects.ts';
 
 /** The pods that a member has had during a restore. */
 export interface PodHistory {

@@ -11,12 +11,13 @@ import {
 import { networkPolicies } from '../../../../core/api/other-resources.ts';
 import { namespaces } from '../../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { commandLine, commandOf, type Command } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { commandLine, commandOf, type Command } from '../../../../core/base/pure/command.ts';
+import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { podTemplateOf } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
@@ -28,18 +29,17 @@ import {
   groupKindOf,
   apiGroupOf,
 } from '../../objects/stored-objects.ts';
-import { isolate, isolateAndCheck, labelFetchingHelpers } from '../../verify/isolation.ts';
-import { listWorkloads } from '../blockers/claim-workloads.ts';
-import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import {
   ISOLATION_LABEL,
   isRehearsalPolicy,
   REHEARSAL_POLICY,
 } from '../../plan/isolation-policy.ts';
 import { applyCopyQuota } from '../../verify/copy-quota.ts';
+import { isolate, isolateAndCheck, labelFetchingHelpers } from '../../verify/isolation.ts';
 import { withStartGate } from '../../verify/start-gate.ts';
 import { MESH_KEYS, meshOptInPatch } from '../../verify/without-mesh.ts';
-import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
+import { listWorkloads } from '../blockers/claim-workloads.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { selectionOf, type RestoreDecision } from '../plan/decide-restore.ts';
 import { objectsToRestore } from './isolated-objects.ts';
 import { createLease } from './storage-access.ts';

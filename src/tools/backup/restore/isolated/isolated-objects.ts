@@ -8,6 +8,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
 import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { withPodSpec } from '../../objects/claim-users.ts';
@@ -15,21 +16,20 @@ import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
+import { resumeAdvice } from '../../objects/stored-jobs.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
 import { confineToNamespace, isExternalName } from '../../verify/trial-copy.ts';
 import { withoutMesh } from '../../verify/without-mesh.ts';
-import { resumeAdvice } from '../../objects/stored-jobs.ts';
+import { blockingPatch, hostsOfMongodb } from '../copies/mongodb-hosts.ts';
 import {
   selectObjects,
   type RestoreSelection,
   type ObjectToRestore,
   type SkipReason,
 } from '../objects/restore-selection.ts';
+import { withMergePatches } from '../operators/for-operators.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
 import { isRoute, waysToReachOriginal, originalNamesOf } from '../precautions/reach.ts';
-import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
-import { blockingPatch, hostsOfMongodb } from '../copies/mongodb-hosts.ts';
-import { withMergePatches } from '../operators/for-operators.ts';
 
 /** The objects that a restore creates, isolated if that is asked for. */
 export function objectsToRestore(

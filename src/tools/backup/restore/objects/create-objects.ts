@@ -18,12 +18,11 @@ import {
   isNotFound,
   StatusError,
 } from '../../../../core/api/meta/status-error.ts';
+import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
-import { userAdditionsPatch, differsFromLiveObject } from './existing-objects.ts';
-import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { adoptsClaims } from '../../../catalog/plan/judge-recovery.ts';
 import {
   groupKindOf,
@@ -31,6 +30,7 @@ import {
   titleOf,
   withoutAssignedFields,
 } from '../../objects/stored-objects.ts';
+import { userAdditionsPatch, differsFromLiveObject } from './existing-objects.ts';
 
 /** How long the server may take to serve the kind of a new CRD. */
 const KIND_MS_MAX = 30_000;

@@ -3,8 +3,8 @@ import type { ServiceAccount } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { statusOf, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
-import { groupKindOf, isClaim, withoutClusterFields } from '../../objects/stored-objects.ts';
 import { withoutNodePorts } from '../../objects/renamed-objects.ts';
+import { groupKindOf, isClaim, withoutClusterFields } from '../../objects/stored-objects.ts';
 
 const BUILT_IN_NAMESPACES = /^(default|kube-(system|public|node-lease))$/;
 

@@ -6,13 +6,13 @@ import {
   namedClaims,
   namedPodTemplatesOf,
 } from '../../objects/claim-users.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
 import {
   isDataObject,
   isDatabaseCustomResource,
   operatedObjects,
 } from '../../objects/operated-objects.ts';
 import { isSet, overrideVariantsOf } from '../../objects/set-objects.ts';
+import { isClaim } from '../../objects/stored-objects.ts';
 
 /**
  * Whether `object` must not be created while `missing` does not exist. A set would replace a

@@ -5,11 +5,11 @@ import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/ob
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { isHelmRecordOf, releaseOf } from '../../objects/helm-release.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
-import { ownerOfSets } from '../../objects/operated-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
+import { isHelmRecordOf, releaseOf } from '../../objects/helm-release.ts';
+import { ownerOfSets } from '../../objects/operated-objects.ts';
 import { isSet } from '../../objects/set-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 
 /**
  * Warns if the restored objects belong to a Helm release that is not installed. Call it only after

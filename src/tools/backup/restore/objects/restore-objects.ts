@@ -17,25 +17,25 @@ import { namespaces, persistentVolumeClaims } from '../../../../core/api/resourc
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { emptinessIfUnbound } from '../../../../core/volume-guard/plan/reason.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
 import { storedLabels } from '../../objects/namespace-facts.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
+import type { BlockerOptions } from '../blockers/blockers.ts';
 import { claimFacts, existingClaimsError, viewNamespace } from '../claims/claim-facts.ts';
 import { createClaimFromBackup } from '../claims/new-volumes.ts';
+import { withExistingClasses, bindingOf } from '../claims/restore-class.ts';
+import { restoreData } from '../claims/restore-data.ts';
+import { prepareForOperators } from '../operators/for-operators.ts';
 import { treatmentOf, claimState } from '../plan/claim-state.ts';
 import { namedVolumeOf } from '../plan/own-volume.ts';
 import { objectCreator, type ObjectCreator } from './create-objects.ts';
-import type { BlockerOptions } from '../blockers/blockers.ts';
-import { withExistingClasses, bindingOf } from '../claims/restore-class.ts';
-import { restoreData } from '../claims/restore-data.ts';
 import { restoreSteps } from './restore-order.ts';
 import { RestoreQueue } from './restore-queue.ts';
 import type { ObjectToRestore } from './restore-selection.ts';
-import { prepareForOperators } from '../operators/for-operators.ts';
-import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 
 export interface ObjectsRestore extends BlockerOptions {
   readonly backup: ReadBackup;

@@ -4,18 +4,18 @@ import { type KubernetesObject, namespaceOf } from '../../../../core/api/meta/ob
 import { isInvalid, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { sleep, monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { withInvalidSetAnnotation } from '../../objects/invalid-sets.ts';
+import { withoutNodePorts } from '../../objects/renamed-objects.ts';
+import { isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
+import { statusRestoreSteps } from '../operators/status-stages.ts';
 import type { ObjectCreator } from './create-objects.ts';
 import { dependsOnMissing } from './object-needs.ts';
-import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 import type { ObjectToRestore } from './restore-selection.ts';
 import { resumeRollout, withoutMembers } from './resume-rollout.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { statusRestoreSteps } from '../operators/status-stages.ts';
 
 /** How long to retry after the last success. A webhook's pod may have to pull its image first. */
 const RETRY_MS_MAX = 120_000;

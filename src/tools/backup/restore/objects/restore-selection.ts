@@ -8,19 +8,20 @@ import {
 import { AWAITS_RESTORE, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
-import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import { claimUsers } from '../../objects/claim-users.ts';
+import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { claimUsers } from '../../objects/claim-users.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
-import { isClaim, isRecreatedByController, isVolume } from '../../objects/stored-objects.ts';
+import type { MemberRevisions } from '../../objects/member-revisions.ts';
+import { subjectObjects } from '../../objects/named-objects.ts';
 import {
   isRestoredWithOwner,
   objectWithDependents,
   ownerOfSets,
   renameOperated,
 } from '../../objects/operated-objects.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
 import { setVersionsToRestore, type SetVersions } from '../../objects/rollouts.ts';
 import {
@@ -31,10 +32,9 @@ import {
   type SetName,
 } from '../../objects/set-name.ts';
 import { isRevision, isSet } from '../../objects/set-objects.ts';
-import { subjectObjects } from '../../objects/named-objects.ts';
 import { suspendedJob } from '../../objects/stored-jobs.ts';
+import { isClaim, isRecreatedByController, isVolume } from '../../objects/stored-objects.ts';
 import { machineSpecificObjects } from './machine-objects.ts';
-import type { MemberRevisions } from '../../objects/member-revisions.ts';
 
 export interface RestoreSelection {
   readonly set: SetName | undefined;

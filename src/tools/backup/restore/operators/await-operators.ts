@@ -1,12 +1,12 @@
 // Waits for the operators' own signs of health, and reports those that it did not get.
 import type { Condition } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import {
   controllerOf,
   nameOf,
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';

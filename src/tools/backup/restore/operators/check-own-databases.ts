@@ -16,6 +16,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
+import type { MongoDB } from '../copies/mongodb-hosts.ts';
 import type { OperatedSet } from '../in-place/operated-sets.ts';
 import {
   owningDatabaseOf,
@@ -24,7 +25,6 @@ import {
   UNKNOWN_TERM,
   type OwnDatabase,
 } from './own-databases.ts';
-import type { MongoDB } from '../copies/mongodb-hosts.ts';
 
 /** The owner of a MongoDB's set. Undefined if it is gone, or the user may not read it. */
 export async function readMongodb(client: Client, set: AnySet) {

@@ -1,13 +1,21 @@
 // Changes what a restore creates, so that no operator repeats an action on the restored data. Pure.
-import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
-import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type Json,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
 import { commandOf, commandLines } from '../../../../core/base/pure/command.ts';
-import { isMatch, isFinishedAction, patchAt } from '../../../catalog/plan/judge-recovery.ts';
 import {
-  looksLikeOneTimeAction,
-  statusOf,
   databaseKindOf,
+  isFinishedAction,
+  isMatch,
+  looksLikeOneTimeAction,
+  patchAt,
+  statusOf,
 } from '../../../catalog/plan/judge-recovery.ts';
 import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 import { isDataObject } from '../../objects/operated-objects.ts';

@@ -1,6 +1,9 @@
 // The commands that stop the pods of an operator which --suspend cannot hold back. Pure.
-import { controllerOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { commandOf, commandLines } from '../../../../core/base/pure/command.ts';
 import { operatorRecoveryOf } from '../../../catalog/plan/judge-recovery.ts';
 

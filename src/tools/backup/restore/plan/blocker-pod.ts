@@ -6,8 +6,8 @@ import type {
   LabelSelector,
   PersistentVolumeClaim,
   Pod,
+  PodTemplateSpec,
 } from '../../../../core/api/generated/types.ts';
-import type { PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   RESTORE_BLOCKER_KEY,

@@ -2,8 +2,8 @@
 // original, creates a copy or refreshes one. All later steps read this decision, not the options.
 import { compareClusters, type ClusterIdentity } from '../../plan/cluster-identity.ts';
 import type { SetName } from '../../plan/subject.ts';
-import type { Extent, NamedTarget, RestoreRequest } from './restore-request.ts';
 import type { Original } from './copy-record.ts';
+import type { Extent, NamedTarget, RestoreRequest } from './restore-request.ts';
 
 /** Where data comes from, or where it goes. */
 export interface Side {

@@ -1,8 +1,13 @@
 // Decides whether an operator has reported its object as healthy since a restore.
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { conditionsOf, isMatch, statusOf } from '../../../catalog/plan/judge-recovery.ts';
-import { databaseKindOf, valuesAt } from '../../../catalog/plan/judge-recovery.ts';
+import {
+  conditionsOf,
+  databaseKindOf,
+  isMatch,
+  statusOf,
+  valuesAt,
+} from '../../../catalog/plan/judge-recovery.ts';
 import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 
 export interface Health {

@@ -1,9 +1,9 @@
 // Decides the storage class of each restored PVC and claim template before anything is created.
 import type { PersistentVolumeClaim, StorageClass } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { hasDriver } from '../../../../core/api/storage/has-driver.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
-import { hasDriver } from '../../../../core/api/storage/has-driver.ts';
 import { defaultAmong, type ClusterStorage } from './cluster-storage.ts';
 import { namedVolumeOf, ownVolumeOf } from './own-volume.ts';
 

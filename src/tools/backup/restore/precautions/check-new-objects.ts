@@ -2,17 +2,17 @@
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import { isClaim, titleOf } from '../../objects/stored-objects.ts';
-import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { waysToReachOriginal, originalNamesOf, sharedFilesOf } from './reach.ts';
-import { isolationChanges } from '../isolated/isolation-changes.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
-import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { membershipOf } from '../../members/membership.ts';
+import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
+import { isClaim, titleOf } from '../../objects/stored-objects.ts';
 import { coordinationRecords } from '../in-place/coordination-records.ts';
-import { isolatedCopyCommand } from '../restore-command.ts';
+import { isolationChanges } from '../isolated/isolation-changes.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
+import { isolatedCopyCommand } from '../restore-command.ts';
 import { warning, type CheckedRestore, type Concern, type Selected } from './precaution.ts';
+import { waysToReachOriginal, originalNamesOf, sharedFilesOf } from './reach.ts';
 
 export const REACHES_ORIGINAL = 'it can reach the original';
 const ADVICE_FOR_COPY =

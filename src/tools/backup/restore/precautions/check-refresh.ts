@@ -5,14 +5,14 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { backupObjects } from '../../create/backup-objects.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
-import { isSet } from '../../objects/set-objects.ts';
 import { CLAIM_SUBJECT, isSetName, type SetName } from '../../objects/set-name.ts';
+import { isSet } from '../../objects/set-objects.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
-import { reachOfLiveCopy } from './reach.ts';
 import { checkCopiedDatabases } from '../copies/check-copied-databases.ts';
 import { refreshCommand } from '../restore-command.ts';
 import { REACHES_ORIGINAL } from './check-new-objects.ts';
 import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+import { reachOfLiveCopy } from './reach.ts';
 
 export async function copiedDatabases(restore: CheckedRestore): Promise<Concern[]> {
   const { cluster, backup, decision, refresh, options, work } = restore;

@@ -1,15 +1,15 @@
 // The precautions about PVCs that keep their names, and about their earlier volumes.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import type { Client } from '../../../../core/client/client.ts';
-import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
+import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
 import { droppedDataSources } from './data-sources.ts';
-import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
 
 export async function lostDataSources({ decision, selected, exists }: CheckedRestore) {
   if (decision.purpose === 'create-copy') return [];

@@ -14,8 +14,8 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
 import { commandOf, commandLines } from '../../../../core/base/pure/command.ts';
+import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
 import { timeOfName } from '../../format/backup-format.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { hasUnfinishedCopy, ownVolumeOf } from '../plan/own-volume.ts';

@@ -4,28 +4,28 @@ import { isNotFound, StatusError } from '../../../../core/api/meta/status-error.
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder } from '../../../../core/client/kind-finder.ts';
-import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { planIsolation } from '../isolated/isolate-copy.ts';
-import { storedSubject } from '../in-place/in-place-plan.ts';
-import { collectionOf } from '../objects/create-objects.ts';
-import { objectsToRestore } from '../isolated/isolated-objects.ts';
-import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
+import { objectsForRefresh } from '../copies/open-refresh.ts';
 import { warnOfFewerMembers } from '../fewer-members.ts';
+import { storedSubject } from '../in-place/in-place-plan.ts';
+import { planIsolation } from '../isolated/isolate-copy.ts';
+import { objectsToRestore } from '../isolated/isolated-objects.ts';
+import { collectionOf } from '../objects/create-objects.ts';
 import { isForCopy, selectionOf } from '../plan/decide-restore.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 import { reportOwners } from '../report-owners.ts';
-import { reachOfNewObjects, sharedFiles, sharedRecords } from './check-new-objects.ts';
-import { copiedDatabases, reachOfRefreshedCopy } from './check-refresh.ts';
-import { databasesOutsideClaims } from './check-stopped-databases.ts';
-import { lostDataSources, newerReleasedVolumes } from './check-volumes.ts';
-import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
-import { objectsForRefresh } from '../copies/open-refresh.ts';
 import type { PrecautionOptions } from '../restore-options.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
 import { membersOfCopy } from './check-members.ts';
+import { reachOfNewObjects, sharedFiles, sharedRecords } from './check-new-objects.ts';
 import { refreshUnderOtherName } from './check-other-name.ts';
+import { copiedDatabases, reachOfRefreshedCopy } from './check-refresh.ts';
 import { replicasOfOriginal } from './check-replicas.ts';
+import { databasesOutsideClaims } from './check-stopped-databases.ts';
+import { lostDataSources, newerReleasedVolumes } from './check-volumes.ts';
+import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
 
 /** In the order in which they report. */
 const PRECAUTIONS: readonly Precaution[] = [

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { endpointOf, s3Client } from './s3-client.ts';
-import { startS3Server } from '../../testing/s3-server.ts';
-import { s3Settings } from './s3-settings.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
 import { passTimeUntil } from '../../../../core/client/testing/pass-time.ts';
+import { startS3Server } from '../../testing/s3-server.ts';
+import { endpointOf, s3Client } from './s3-client.ts';
+import { s3Settings } from './s3-settings.ts';
 
 it.each([
   ['backups', 'eu-central-1', 'https://backups.s3.eu-central-1.amazonaws.com'],

@@ -1,7 +1,7 @@
 // The few S3 requests that backups need, with retries after server and network failures.
-import type { SecureContextOptions } from 'node:tls';
-import { Readable } from 'node:stream';
 import { unescape } from 'node:querystring';
+import { Readable } from 'node:stream';
+import type { SecureContextOptions } from 'node:tls';
 import { Agent, type Dispatcher } from 'undici';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
@@ -12,12 +12,12 @@ import {
   ServerUnavailableError,
   type OutageOptions,
 } from '../../../../core/client/outage.ts';
-import { readStreamUpTo } from '../bounded-read.ts';
-import type { S3Settings } from './s3-settings.ts';
-import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { digestsOf, type FileContent } from '../../format/content.ts';
 import { certificateAdvice } from '../../plan/certificate-advice.ts';
+import { readStreamUpTo } from '../bounded-read.ts';
+import type { S3Settings } from './s3-settings.ts';
+import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 
 export interface S3Object {
   readonly key: string;

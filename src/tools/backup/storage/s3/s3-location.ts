@@ -8,8 +8,13 @@ import {
   fileTooLargeError,
 } from '../../format/backup-format.ts';
 import { readIntact, type BackupLocation } from '../backup-location.ts';
-import { ARCHIVE_CLASSES, ResponseTooLarge, S3Refusal } from './s3-client.ts';
-import type { S3Client, S3Object } from './s3-client.ts';
+import {
+  ARCHIVE_CLASSES,
+  ResponseTooLarge,
+  S3Refusal,
+  type S3Client,
+  type S3Object,
+} from './s3-client.ts';
 
 /**
  * A draft that is unchanged for this long counts as abandoned, because no part takes so long to

@@ -1,14 +1,14 @@
 // What real services do that a simple bucket does not: they archive, protect, redirect and refuse.
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { formatSums, sha256 } from '../../format/backup-format.ts';
-import type { BackupLocation } from '../backup-location.ts';
-import { openLocation } from '../open-location.ts';
 import { listBackups, readBackup } from '../../format/read-backup.ts';
 import { removeExpiredBackups } from '../../retention/remove-old.ts';
+import { startS3Server, type S3Server } from '../../testing/s3-server.ts';
+import type { BackupLocation } from '../backup-location.ts';
+import { openLocation } from '../open-location.ts';
 import { s3Client } from './s3-client.ts';
 import { s3Location } from './s3-location.ts';
 import { s3Settings } from './s3-settings.ts';
-import { startS3Server, type S3Server } from '../../testing/s3-server.ts';
 
 const OLD = '20261220T010000.000Z-shop.web';
 const NEW = '20261221T010000.000Z-shop.web';

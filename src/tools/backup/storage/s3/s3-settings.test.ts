@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { s3Client } from './s3-client.ts';
 import { startS3Server, type S3Server } from '../../testing/s3-server.ts';
 import { startStsServer, type StsServer } from '../../testing/sts-server.ts';
+import { s3Client } from './s3-client.ts';
 import { s3Settings } from './s3-settings.ts';
 
 const ROLE = 'arn:aws:iam::123456789012:role/backup';

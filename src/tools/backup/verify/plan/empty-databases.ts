@@ -4,12 +4,12 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { ownDisksOf } from '../../../catalog/plan/data/data-directories.ts';
 import { dataOutsidePvc, locationText } from '../../../catalog/plan/data/data-outside.ts';
+import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
 import {
   hasKnownImage,
   serversIn,
   type DatabaseContainer,
 } from '../../../catalog/plan/data/servers.ts';
-import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
 import {
   podWorkloadOf,
   type KnownObjects,

@@ -7,8 +7,13 @@ import {
   isUp,
   MIN_READY_MS,
 } from '../../../../core/workload/plan/working-pods.ts';
-import { INCONCLUSIVE_EXIT_CODES, lastCrashOf, DNS_FAILURE_PATTERN } from './server-crash.ts';
-import type { Crash, ObservedCopy } from './server-crash.ts';
+import {
+  DNS_FAILURE_PATTERN,
+  INCONCLUSIVE_EXIT_CODES,
+  lastCrashOf,
+  type Crash,
+  type ObservedCopy,
+} from './server-crash.ts';
 
 export const COMMAND_FAILED = 'the command failed in';
 

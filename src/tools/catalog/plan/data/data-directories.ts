@@ -1,5 +1,6 @@
 // Answers where a workload keeps its data.
 import type { Container, VolumeMount } from '../../../../core/api/generated/types.ts';
+import { unmountedClaimTemplates } from '../../../../core/api/ordinal/unmounted-templates.ts';
 import { databaseOf } from '../catalog.ts';
 import { defaultDataDirectoryOf, imageFamilyOf, imageVolumeOf } from '../families.ts';
 import {
@@ -25,7 +26,6 @@ import {
   type PvcVolume,
   type Workload,
 } from './workload.ts';
-import { unmountedClaimTemplates } from '../../../../core/api/ordinal/unmounted-templates.ts';
 
 /** `image` is a volume that the image declares, and `other` any further source, such as iSCSI. */
 export type StorageType =

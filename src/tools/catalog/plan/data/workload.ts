@@ -6,10 +6,10 @@ import type {
   Pod,
   PodSpec,
 } from '../../../../core/api/generated/types.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimName, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 
 /** A volume of the pods that is a PVC. */
 export interface PvcVolume {

@@ -5,8 +5,15 @@ import { buffer } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import { expectBytes, wireFields } from '../../../../core/api/meta/protobuf/wire-reader.ts';
 import { bytesField, varintField } from '../../../../core/api/meta/protobuf/wire-writer.ts';
-import { hostAndPortOf, DATA_NAME, Failure, onClose, tlsOptionsOf } from '../driver.ts';
-import { DEFAULT_WRITES_PER_SECOND, type Driver } from '../driver.ts';
+import {
+  DATA_NAME,
+  DEFAULT_WRITES_PER_SECOND,
+  Failure,
+  hostAndPortOf,
+  onClose,
+  tlsOptionsOf,
+  type Driver,
+} from '../driver.ts';
 
 const PAGE_KEYS = 20_000;
 /** The size of the prefix of a gRPC message: a compression flag and the length. */

@@ -1,19 +1,28 @@
 // Kafka: one record for each ID, in one partition that all brokers replicate, with `acks=all`.
-import { API, API_ERROR, ConnectionError, KafkaTSApiError, type SASLProvider } from 'kafka-ts';
-import { saslPlain, saslScramSha256, saslScramSha512 } from 'kafka-ts';
+import {
+  API,
+  API_ERROR,
+  ConnectionError,
+  KafkaTSApiError,
+  saslPlain,
+  saslScramSha256,
+  saslScramSha512,
+  type SASLProvider,
+} from 'kafka-ts';
 // `Broker` is used directly, because the library's `Cluster` hides why a connection failed, and its
 // consumers need a consumer group.
 import { Broker } from 'kafka-ts/dist/broker.js';
 import { systemClock } from '../../../../core/base/clock.ts';
 import type { Address } from '../../plan/workloads/agent-messages.ts';
 import {
-  hostAndPortOf,
   DATA_NAME,
+  DEFAULT_WRITES_PER_SECOND,
+  hostAndPortOf,
   onClose,
   tlsOptionsOf,
-  DEFAULT_WRITES_PER_SECOND,
+  type ConnectionTarget,
+  type Driver,
 } from '../driver.ts';
-import type { Driver, ConnectionTarget } from '../driver.ts';
 
 const MECHANISMS = [saslPlain, saslScramSha512, saslScramSha256];
 const PAGE_BYTES = 4 * 2 ** 20;

@@ -1,16 +1,23 @@
 // NATS: one message for each ID, in a JetStream stream that is replicated over all members.
-import { AckPolicy, jetstream, JetStreamApiCodes, jetstreamManager } from '@nats-io/jetstream';
-import { StorageType, type Consumer, type ConsumerAPI } from '@nats-io/jetstream';
+import {
+  AckPolicy,
+  jetstream,
+  JetStreamApiCodes,
+  jetstreamManager,
+  StorageType,
+  type Consumer,
+  type ConsumerAPI,
+} from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import {
-  hostAndPortOf,
   DATA_NAME,
+  DEFAULT_WRITES_PER_SECOND,
   Failure,
+  hostAndPortOf,
   onClose,
   tlsOptionsOf,
-  DEFAULT_WRITES_PER_SECOND,
+  type Driver,
 } from '../driver.ts';
-import type { Driver } from '../driver.ts';
 
 /** JetStream's replica limit. */
 const REPLICAS_MAX = 5;

@@ -1,6 +1,6 @@
 // S3, as MinIO and similar servers provide it: one object for each ID.
-import { encodeS3, signS3 } from '../../../backup/storage/s3/s3-signature.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
+import { encodeS3, signS3 } from '../../../backup/storage/s3/s3-signature.ts';
 import { DATA_NAME, Failure, type Driver } from '../driver.ts';
 import { httpClient, type HttpAnswer } from '../http-client.ts';
 

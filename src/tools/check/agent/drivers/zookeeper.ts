@@ -6,14 +6,15 @@ import { connect as connectTls } from 'node:tls';
 import zookeeper, { type Exception } from 'node-zookeeper-client';
 import type { Address } from '../../plan/workloads/agent-messages.ts';
 import {
-  hostAndPortOf,
   DATA_NAME,
+  DEFAULT_WRITES_PER_SECOND,
   Failure,
+  hostAndPortOf,
   onClose,
   tlsOptionsOf,
-  DEFAULT_WRITES_PER_SECOND,
+  type ConnectionTarget,
+  type Driver,
 } from '../driver.ts';
-import type { Driver, ConnectionTarget } from '../driver.ts';
 
 /**
  * The number of IDs under one parent znode. It is limited because the names of all children must

@@ -5,8 +5,8 @@ import type {
   NetworkPolicy,
   Pod,
   PodSpec,
+  Volume,
 } from '../../../../core/api/generated/types.ts';
-import type { Volume } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import {
   helperResources,

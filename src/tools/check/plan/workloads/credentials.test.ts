@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { Container } from '../../../../core/api/generated/types.ts';
 import { checkedApplicationOf } from '../subject.ts';
 import { findCredentials } from './credentials.ts';
-import type { GivenCredentials } from './settings.ts';
 import { findServedDatabases } from './find-databases.ts';
 import { secret, store } from './manifests.fixture.ts';
+import type { GivenCredentials } from './settings.ts';
 
 /** The pod has the Secret `auth` as a volume, which `mounted` mounts. */
 function credentialsOf(

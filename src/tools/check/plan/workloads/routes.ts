@@ -4,6 +4,7 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
 import type { CheckedMember, PodGroup, CheckedApplication } from '../subject.ts';
 import type { Address, MemberAddress, WriteRoute, ServerRole } from './agent-messages.ts';
+import type { DatabaseState } from './database-state.ts';
 import { refersToServiceOf, nameWithoutRole } from './related-groups.ts';
 import {
   isProxy,
@@ -13,7 +14,6 @@ import {
   servicesOf,
   targetPortOf,
 } from './servers.ts';
-import type { DatabaseState } from './database-state.ts';
 
 export interface ServicePortName {
   readonly name: string;

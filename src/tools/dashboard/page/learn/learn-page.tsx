@@ -4,8 +4,8 @@ import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ExperimentView, Finding, LessonView, TranscriptLine } from '../../protocol.ts';
 import { subscribeToTopic, useTopic } from '../connection.ts';
-import { CommandLine, Failure, StatusBadge } from '../parts/marks.tsx';
 import { linkTo, currentRoute } from '../navigation.ts';
+import { CommandLine, Failure, StatusBadge } from '../parts/marks.tsx';
 import { LiveCluster } from './live-cluster.tsx';
 
 interface Attempt {

@@ -1,8 +1,8 @@
 // The lesson's cluster as it is at this moment: each workload as a row of replica cards.
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { sortedOverview } from '../overview/rows.ts';
 import { navigate, refOf, routeOf } from '../navigation.ts';
+import { sortedOverview } from '../overview/rows.ts';
 import { ReplicaCards } from '../workload/replica-cards.tsx';
 
 export function LiveCluster() {

@@ -2,9 +2,9 @@
 import { useState } from 'preact/hooks';
 import type { AuditResultView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
+import { chosenNamespace } from '../navigation.ts';
 import { Failure, MessageText, StatusBadge } from '../parts/marks.tsx';
 import { Steps } from '../parts/reasons.tsx';
-import { chosenNamespace } from '../navigation.ts';
 
 export function AuditPage() {
   const [round, setRound] = useState(0);

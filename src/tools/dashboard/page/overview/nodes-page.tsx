@@ -1,9 +1,9 @@
 // The nodes, with their state and why they take no pods.
 import type { NodeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
+import { refOf, searchQuery } from '../navigation.ts';
 import { Failure, StatusBadge, TruncatedListNote } from '../parts/marks.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { refOf, searchQuery } from '../navigation.ts';
 import { bytesText, coresText, countWithNoun } from '../words.ts';
 
 export function NodesPage() {

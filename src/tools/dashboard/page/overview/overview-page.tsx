@@ -1,7 +1,7 @@
 // The overview of all sets, unhealthy ones first, each with a one-line reason.
 import type { CompactCard, OverviewRow } from '../../protocol.ts';
-import { Age, CommandLine, StatusBadge } from '../parts/marks.tsx';
 import { chosenNamespace, linkTo, searchQuery, routeOf } from '../navigation.ts';
+import { Age, CommandLine, StatusBadge } from '../parts/marks.tsx';
 import { countWithNoun } from '../words.ts';
 import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';

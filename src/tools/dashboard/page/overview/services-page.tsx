@@ -1,10 +1,10 @@
 // Lists Services with their backends, and explains refused connections.
 import type { ServiceRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
+import { currentFilter, linkTo, refOf } from '../navigation.ts';
 import { ForwardButton } from '../parts/forwards.tsx';
 import { Failure, StatusBadge, TruncatedListNote } from '../parts/marks.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { currentFilter, linkTo, refOf } from '../navigation.ts';
 import { countWithNoun } from '../words.ts';
 
 export function ServicesPage() {

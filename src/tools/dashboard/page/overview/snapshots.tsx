@@ -1,9 +1,9 @@
 // The VolumeSnapshots, which can be restored as new PVCs or deleted.
 import type { SnapshotRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
+import { currentFilter, refOf, routeOf } from '../navigation.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { Age, TruncatedListNote } from '../parts/marks.tsx';
-import { currentFilter, refOf, routeOf } from '../navigation.ts';
 import { bytesText } from '../words.ts';
 
 export function Snapshots() {

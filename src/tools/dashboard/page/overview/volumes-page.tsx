@@ -1,10 +1,10 @@
 // Lists all volumes with their owner, age and size, orphaned ones first.
 import type { VolumeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
+import { currentFilter, linkTo, refOf, routeOf } from '../navigation.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
 import { Age, Failure, VolumeUsageBar, HIGH_PERCENT, TruncatedListNote } from '../parts/marks.tsx';
-import { currentFilter, linkTo, refOf, routeOf } from '../navigation.ts';
 import { bytesText, countWithNoun } from '../words.ts';
 import { Snapshots } from './snapshots.tsx';
 

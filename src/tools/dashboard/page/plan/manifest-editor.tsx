@@ -4,8 +4,8 @@ import type { DashboardAction, PlannedObject, StepView, StatusTone } from '../..
 import { runAfterDelay } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
-import { Failure, StatusBadge } from '../parts/marks.tsx';
 import { lazyComponent } from '../parts/lazy-component.tsx';
+import { Failure, StatusBadge } from '../parts/marks.tsx';
 import { Steps } from '../parts/reasons.tsx';
 import { durationText, capitalize } from '../words.ts';
 import { PlannedBars } from './planned-bars.tsx';

@@ -2,8 +2,8 @@
 import { useState } from 'preact/hooks';
 import type { PlannedObject } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { Failure } from '../parts/marks.tsx';
 import { navigate, currentRoute } from '../navigation.ts';
+import { Failure } from '../parts/marks.tsx';
 import { ManifestEditor } from './manifest-editor.tsx';
 
 /** Enough for several objects of the API server's maximum size. */

@@ -1,10 +1,10 @@
 // The panel of the selected member: its wait reasons, and the actions for it and its volumes.
 import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
+import { linkTo, refOf, routeOf } from '../navigation.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
 import { ForwardButton } from '../parts/forwards.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { linkTo, refOf, routeOf } from '../navigation.ts';
 
 export function MemberPanel({ view, member }: { view: WorkloadView; member: MemberView }) {
   const { namespace } = view;

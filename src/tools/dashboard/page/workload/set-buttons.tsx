@@ -1,8 +1,8 @@
 // The action buttons of a workload.
 import type { WorkloadView } from '../../protocol.ts';
 import { currentTimeSignal } from '../browser/browser-clock.ts';
-import { ActionButton } from '../parts/action-dialog.tsx';
 import { linkTo, refOf, routeOf } from '../navigation.ts';
+import { ActionButton } from '../parts/action-dialog.tsx';
 
 export function SetButtons({ view }: { view: WorkloadView }) {
   const { name, kind, isSet, wanted } = view;

@@ -2,16 +2,16 @@
 import { useState } from 'preact/hooks';
 import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { Failure } from '../parts/marks.tsx';
-import { lazyComponent } from '../parts/lazy-component.tsx';
-import { Reason } from '../parts/reasons.tsx';
 import { linkTo, refOf, routeOf } from '../navigation.ts';
+import { lazyComponent } from '../parts/lazy-component.tsx';
+import { Failure } from '../parts/marks.tsx';
+import { Reason } from '../parts/reasons.tsx';
 import { Events, RecentEvents } from './events.tsx';
-import { Timeline } from './timeline.tsx';
 import { Logs } from './logs.tsx';
-import { ReplicaCards } from './replica-cards.tsx';
 import { MemberPanel } from './member-panel.tsx';
+import { ReplicaCards } from './replica-cards.tsx';
 import { SetButtons } from './set-buttons.tsx';
+import { Timeline } from './timeline.tsx';
 import { YamlTab } from './yaml-tab.tsx';
 
 const Shell = lazyComponent(async () => (await import('./shell.tsx')).Shell);

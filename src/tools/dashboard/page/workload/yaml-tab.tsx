@@ -2,8 +2,8 @@
 import { useState } from 'preact/hooks';
 import type { Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { Failure } from '../parts/marks.tsx';
 import { refOf } from '../navigation.ts';
+import { Failure } from '../parts/marks.tsx';
 import { ManifestEditor } from '../plan/manifest-editor.tsx';
 
 export function YamlTab({ view }: { view: WorkloadView }) {

@@ -1,4 +1,5 @@
 // One event in a cluster, described in a sentence.
+import type { Pod } from '../../../../core/api/generated/types.ts';
 import {
   controllerOf,
   nameOf,
@@ -6,7 +7,6 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { owningWorkloadKeyOf } from '../pods/owned-pods.ts';

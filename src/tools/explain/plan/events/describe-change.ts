@@ -1,6 +1,7 @@
 // Describes the change between two versions of an object.
 import type * as types from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import {
   isTerminating,
   nameOf,
@@ -8,16 +9,15 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
+import { type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isStoppedObject } from '../../../../core/api/ordinal/stopped-objects.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { isReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
-import { howItEnded, lastLinesOf } from '../pods/explain-crash.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { howItEnded, lastLinesOf } from '../pods/explain-crash.ts';
 import { ownersOf, objectDisplayName, type ClusterEvent } from './cluster-event.ts';
-import { isStoppedObject } from '../../../../core/api/ordinal/stopped-objects.ts';
-import { type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 
 /** `text` follows the name of the object. */
 interface Change extends Pick<ClusterEvent, 'reason' | 'lastLines'> {

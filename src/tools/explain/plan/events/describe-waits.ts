@@ -1,17 +1,17 @@
 // Waits as events: which member of a set waits for which, and what any other object waits for. Each
 // wait has a key that is stable while it lasts, so that it is reported once.
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { type AnySet, isDividedSet } from '../../../../core/api/ordinal/any-set.ts';
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
-import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
-import type { GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
-import { ordinalOf, parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
+import { type AnySet, isDividedSet } from '../../../../core/api/ordinal/any-set.ts';
 import { podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
+import { ordinalOf, parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
-import { snapshotOf } from '../sets/engine-view.ts';
+import type { GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { objectDisplayName, type ClusterEvent } from './cluster-event.ts';
 import type { DerivedExplanation, Reason } from '../reason.ts';
+import { snapshotOf } from '../sets/engine-view.ts';
+import { objectDisplayName, type ClusterEvent } from './cluster-event.ts';
 
 /** For each ordering gate: which end of an ordinal range is next, and the wording of the wait. */
 const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; until: string }>> = {

@@ -3,9 +3,9 @@ import type { ControllerRevision, Pod } from '../../../../core/api/generated/typ
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { buildClaims } from '../../../../statefulset/controller/plan/claims.ts';
 import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { buildRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 
 export function withAssumedObjects(set: AnySet, facts: ClusterFacts): ClusterFacts {
   const pods = memberPodsOf(set, facts.pods);

@@ -1,19 +1,19 @@
 // The consequences of a change of a set that often surprise users.
 import type { Pod } from '../../../../core/api/generated/types.ts';
+import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import type { Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import { isStopped, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
-import type { Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import { mountedClaim } from '../../../../statefulset/controller/plan/claims.ts';
 import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
 import {
   nameCollisionsOf,
   type NameCollision,
 } from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
-import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { growthObstacle } from './workarounds.ts';
 import { notesOnClaimTemplateChange } from '../volumes/claim-edit-notes.ts';
+import { growthObstacle } from './workarounds.ts';
 
 interface Change {
   readonly live: AnySet | undefined;

@@ -1,5 +1,6 @@
 // Says which PVCs a set is going to delete, and which of those deletions lose data. This is the one
 // answer for all commands, and it comes from runs of the planner.
+import { claimNames as mountedClaimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -12,7 +13,6 @@ import {
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
 import { MEMBERS_MAX } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { claimNames as mountedClaimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { claimsOfOrdinal } from '../../../../statefulset/controller/plan/claim-changes.ts';

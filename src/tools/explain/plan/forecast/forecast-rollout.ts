@@ -1,31 +1,31 @@
 // Describes a simulated rollout: its steps, its cost, and what the user must do if it gets stuck.
-import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../../../core/api/apps/set-name-length.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { limitFaults } from '../../../../core/api/ordinal/set-limits.ts';
-import { explainWait } from '../sets/explain-gate.ts';
-import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { isSurgeMember } from '../../../../statefulset/controller/plan/rollout/surge.ts';
-import { snapshotOf } from '../sets/engine-view.ts';
-import { isLeavingWait, stepsForFailingLeave } from '../sets/explain-leaving.ts';
-import { createSchedulingSimulator } from '../pods/explain-placement.ts';
+import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { kubectl, whyCommand, type Command } from '../command.ts';
+import { objectDisplayName } from '../events/cluster-event.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { createSchedulingSimulator } from '../pods/explain-placement.ts';
+import { truncatedListText, type Reason, type Step } from '../reason.ts';
+import { snapshotOf } from '../sets/engine-view.ts';
+import { explainWait } from '../sets/explain-gate.ts';
+import { isLeavingWait, stepsForFailingLeave } from '../sets/explain-leaving.ts';
+import { explainTemplateReverts } from '../sets/outdated-pods.ts';
+import { hasNewTemplate } from '../sets/replacement.ts';
 import { failingRevisions } from './failing-revisions.ts';
 import { isBrokenByTemplate, lacksVolume, missingConfigOf } from './missing-config.ts';
-import { objectDisplayName } from '../events/cluster-event.ts';
+import { timingsOf } from './pod-timings.ts';
 import { simulateRollout } from './simulate-rollout.ts';
 import type { ForecastStep } from './simulated-pods.ts';
-import { hasNewTemplate } from '../sets/replacement.ts';
-import { kubectl, whyCommand, type Command } from '../command.ts';
-import { explainTemplateReverts } from '../sets/outdated-pods.ts';
-import { timingsOf } from './pod-timings.ts';
-import { truncatedListText, type Reason, type Step } from '../reason.ts';
 import { canGrow } from './workarounds.ts';
-import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 
 /** What would become of the pods. */
 export interface Rollout<C = Command> {

@@ -1,25 +1,25 @@
 import { describe, expect, it } from 'vitest';
+import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type { Pod, StatefulSet, StatefulSetSpec } from '../../../../core/api/generated/types.ts';
-import type { AnyRollingUpdate } from '../../../../core/api/ordinal/any-set.ts';
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
+import type { AnyRollingUpdate } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { volumesWithClaims } from '../../../../statefulset/controller/plan/claims.ts';
+import { revisionData } from '../../../../statefulset/controller/plan/revisions.ts';
 import {
   buildSetWithClaims,
   claimTemplate,
 } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
-import { revisionData } from '../../../../statefulset/controller/plan/revisions.ts';
 import {
   buildSet,
   NEW_REVISION,
   NOW_MS,
 } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
-import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import { writeForecast, writeStep } from '../../written.ts';
-import { explainRefusal } from '../sets/explain-creation.ts';
+import { kubectl } from '../command.ts';
 import { buildFacts, memberOf, withObservedStatus } from '../facts.fixture.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { kubectl } from '../command.ts';
+import { explainRefusal } from '../sets/explain-creation.ts';
 import { forecastSet } from './forecast-set.ts';
 
 const SECOND_MS = 1000;

@@ -2,6 +2,7 @@
 // cost in time and availability.
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
+import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { missingClaimWarnings } from '../../../../core/api/ordinal/stopped-claims.ts';
@@ -9,23 +10,22 @@ import {
   isLeaderless,
   noLeaderMessage,
 } from '../../../../statefulset/controller/plan/leader/no-leader.ts';
-import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
+import { plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
+import type { Command } from '../command.ts';
+import { findNamed, type ClusterFacts } from '../facts.ts';
+import type { Step } from '../reason.ts';
 import { snapshotOf } from '../sets/engine-view.ts';
 import { notesOnBudgets } from '../sets/explain-budgets.ts';
 import { notesOnLeaving } from '../sets/explain-leaving.ts';
-import { findNamed, type ClusterFacts } from '../facts.ts';
+import { podsLackingVolumes } from '../sets/outdated-pods.ts';
+import { laterSet } from '../sets/planned-set.ts';
 import { notesOnChange, noteOnStall } from './change-notes.ts';
 import { forecastClaims, possibleLosses, type ClaimForecast } from './claim-forecast.ts';
+import { obstacleOf, rolloutOf, unforeseen, type Rollout } from './forecast-rollout.ts';
 import type { RecoveredRollout } from './simulate-rollout.ts';
 import type { ClaimDeletion } from './simulated-claims.ts';
-import { laterSet } from '../sets/planned-set.ts';
-import { plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
-import type { Command } from '../command.ts';
-import { podsLackingVolumes } from '../sets/outdated-pods.ts';
-import type { Step } from '../reason.ts';
-import { replacementSteps } from './workarounds.ts';
-import { obstacleOf, rolloutOf, unforeseen, type Rollout } from './forecast-rollout.ts';
 import { storedChange, type SetChange } from './stored-change.ts';
+import { replacementSteps } from './workarounds.ts';
 
 export interface SetForecast<C = Command> extends ClaimForecast {
   readonly fields: readonly FieldChange[];

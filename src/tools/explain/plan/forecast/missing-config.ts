@@ -5,14 +5,14 @@ import { isControlledBy, namespaceOf } from '../../../../core/api/meta/object.ts
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseRanges } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { templateAtRevision } from '../../../../statefulset/controller/plan/revisions.ts';
+import { hasStarted } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
 import { neededObjectKey, type ClusterFacts, type NeededObject } from '../facts.ts';
 import { missingConfigReason } from '../pods/explain-containers.ts';
-import { overdue } from '../pods/first-minutes.ts';
 import { explainPod } from '../pods/explain-pod.ts';
+import { overdue } from '../pods/first-minutes.ts';
 import type { Reason } from '../reason.ts';
-import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
-import { hasStarted } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
-import { templateAtRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 
 const neededBy = (spec: PodSpec | undefined, namespace: string): NeededObject[] =>
   requiredObjects(spec).map(({ kind, name }) => ({ kind, namespace, name }));

@@ -1,7 +1,7 @@
 // How long the pods of a set take to start and to stop, from how long they have taken so far.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { readySinceMs } from '../../../../core/workload/plan/pod-state.ts';

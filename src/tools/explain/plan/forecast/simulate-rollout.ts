@@ -5,17 +5,17 @@ import type {
   Pod,
   PodDisruptionBudget,
 } from '../../../../core/api/generated/types.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { withoutDroppedOwners } from '../../../../statefulset/controller/plan/acceptance/retained-claims.ts';
 import {
   stallOf,
   withAcceptance,
 } from '../../../../statefulset/controller/plan/acceptance/stalled-set.ts';
-import { withoutDroppedOwners } from '../../../../statefulset/controller/plan/acceptance/retained-claims.ts';
 import { podSummariesOf } from '../../../../statefulset/controller/plan/cache/pod-facts.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { planReleasedClaims } from '../../../../statefulset/controller/plan/leader/removed-members.ts';

@@ -1,18 +1,18 @@
 // Finds what the cluster holds after the user has applied a set, with the steps that this needs.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
-import { effectOnSet, type EffectOnSet } from '../../../owners/plan/recreation.ts';
-import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
-import type { ClusterFacts } from '../facts.ts';
-import { withAssumedObjects } from './assumed-objects.ts';
-import type { Step } from '../reason.ts';
-import { advanceRevisionStep, immutableChanges, workaroundFor } from './workarounds.ts';
 import {
   isAccepted,
   withoutTemplate,
   type Stall,
 } from '../../../../core/api/ordinal/accepted-spec.ts';
+import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { effectOnSet, type EffectOnSet } from '../../../owners/plan/recreation.ts';
+import type { ClusterFacts } from '../facts.ts';
+import type { Step } from '../reason.ts';
+import { withAssumedObjects } from './assumed-objects.ts';
+import { advanceRevisionStep, immutableChanges, workaroundFor } from './workarounds.ts';
 
 export interface SetChange {
   /** The existing set, if any, with the spec that its members have. */

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   buildOrdinalSet,
   claimTemplate,
 } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { buildFacts } from '../facts.fixture.ts';
 import { workaroundFor } from './workarounds.ts';
 

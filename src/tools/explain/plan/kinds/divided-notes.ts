@@ -2,7 +2,9 @@
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { type KubernetesObject, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { claimNames, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { findLeaderElectionRole } from '../../../../core/workload/plan/api-election.ts';
 import {
   destinationOf,
@@ -17,8 +19,6 @@ import {
 } from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
 import { MEMBER_NAMES_MISSING_CONDITION } from '../../../../statefulset/controller/plan/divided/member-names.ts';
 import { contextsOf } from '../../../../statefulset/controller/plan/divided/observation.ts';
-import { claimNames, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { objectArguments } from '../command.ts';
 import { truncatedListText } from '../reason.ts';
 

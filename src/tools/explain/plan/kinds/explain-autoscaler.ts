@@ -5,10 +5,10 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { kubectl, plainKubectl, whyCommand, objectArguments } from '../command.ts';
-import { explainDeletion, explainUnobservedSpec } from './explain-controller.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 import { withoutDirectChange } from '../helm-remedies.ts';
+import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
+import { explainDeletion, explainUnobservedSpec } from './explain-controller.ts';
 
 export function explainAutoscaler(
   scaler: HorizontalPodAutoscaler,

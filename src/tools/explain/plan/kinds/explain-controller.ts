@@ -4,10 +4,10 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { plainKubectl, removeFinalizersCommand } from '../command.ts';
-import { CONTROLLER_REACTION_TIMEOUT_MS } from '../sets/controller-silence.ts';
-import { explainRefusal } from '../sets/explain-creation.ts';
 import { newestEvent, type ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
+import { CONTROLLER_REACTION_TIMEOUT_MS } from '../sets/controller-silence.ts';
+import { explainRefusal } from '../sets/explain-creation.ts';
 
 /** Kubernetes' own finalizers, which eventually complete. */
 const OWN_FINALIZERS = /^(foregroundDeletion|orphan)$|(kubernetes|k8s)\.io(\/|$)/;

@@ -1,13 +1,10 @@
 // Why a CronJob starts no Job, or what became of its last one.
+import { dueTime, type DueTime } from '../../../../cluster/controllers/cronjob/plan/due-time.ts';
 import type { CronJob, Job } from '../../../../core/api/generated/types.ts';
 import { isControlledBy, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { dueTime, type DueTime } from '../../../../cluster/controllers/cronjob/plan/due-time.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { kubectl, plainKubectl, patchCommand } from '../command.ts';
-import { CONTROLLER_REACTION_TIMEOUT_MS } from '../sets/controller-silence.ts';
-import { explainDeletion } from './explain-controller.ts';
-import { explainJob } from './explain-job.ts';
 import { newestWarning, type ClusterFacts } from '../facts.ts';
 import {
   buildExplanation,
@@ -16,6 +13,9 @@ import {
   type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
+import { CONTROLLER_REACTION_TIMEOUT_MS } from '../sets/controller-silence.ts';
+import { explainDeletion } from './explain-controller.ts';
+import { explainJob } from './explain-job.ts';
 
 export function explainCronJob(cronJob: CronJob, facts: ClusterFacts): DerivedExplanation {
   const jobs = (facts.jobs ?? [])

@@ -1,16 +1,10 @@
 // Why a DaemonSet does not have a ready pod on every node.
+import { nodeFitOf } from '../../../../cluster/controllers/daemonset/plan/daemon-pod.ts';
 import type { DaemonSet, Node } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { nodeFitOf } from '../../../../cluster/controllers/daemonset/plan/daemon-pod.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, plainKubectl } from '../command.ts';
-import {
-  explainDeletion,
-  explainFailedCreate,
-  explainUnobservedSpec,
-  explainPodsToBeCreated,
-} from './explain-controller.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { explainPods, podsOf } from '../pods/owned-pods.ts';
 import {
@@ -20,6 +14,12 @@ import {
   type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
+import {
+  explainDeletion,
+  explainFailedCreate,
+  explainUnobservedSpec,
+  explainPodsToBeCreated,
+} from './explain-controller.ts';
 
 export function explainDaemonSet(set: DaemonSet, facts: ClusterFacts): DerivedExplanation {
   const { desiredNumberScheduled: wanted = 0, observedGeneration = 0 } = set.status ?? {};

@@ -3,8 +3,6 @@ import type { CustomResourceDefinition } from '../../../../core/api/generated/ty
 import { findCondition, isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { kubectl, plainKubectl } from '../command.ts';
-import { explainDeletion } from './explain-controller.ts';
-import { explainService } from './explain-service.ts';
 import type { ClusterFacts } from '../facts.ts';
 import {
   buildExplanation,
@@ -14,6 +12,8 @@ import {
   type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
+import { explainDeletion } from './explain-controller.ts';
+import { explainService } from './explain-service.ts';
 
 /**
  * Explains a CRD. `facts` must have either the Services and pods of its conversion webhook's

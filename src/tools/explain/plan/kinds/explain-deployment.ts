@@ -5,16 +5,16 @@ import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { plainKubectl, objectArguments } from '../command.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { explainPods, podsOf } from '../pods/owned-pods.ts';
+import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
+import { explainRefusal } from '../sets/explain-creation.ts';
+import { notesOnDataOutside } from '../volumes/data-outside.ts';
 import {
   explainDeletion,
   explainUnobservedSpec,
   explainPodsToBeCreated,
 } from './explain-controller.ts';
-import { explainRefusal } from '../sets/explain-creation.ts';
-import type { ClusterFacts } from '../facts.ts';
-import { explainPods, podsOf } from '../pods/owned-pods.ts';
-import { notesOnDataOutside } from '../volumes/data-outside.ts';
-import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 
 export function explainDeployment(deployment: Deployment, facts: ClusterFacts): DerivedExplanation {
   const { metadata, spec, status = {} } = deployment;

@@ -3,26 +3,25 @@
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, type ClusterReport } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { clusterByOrdinal } from '../../../../statefulset/controller/plan/divided/division.ts';
 import {
   annotatedFences,
   FENCED_CLUSTERS_ANNOTATION,
 } from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
+import { isGated } from '../../../../statefulset/controller/plan/divided/observation.ts';
 import {
   CHANGE_DISCARDED,
   CHANGED_OUTSIDE_HOME,
 } from '../../../../statefulset/controller/plan/divided/outside-changes.ts';
 import { HOME_LACKS_SET } from '../../../../statefulset/controller/plan/divided/report.ts';
-import { isGated } from '../../../../statefulset/controller/plan/divided/observation.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import { kubectl, applyCommand, whyCommand, type Command } from '../command.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
-import { explainPod, stateOf } from '../pods/explain-pod.ts';
+import { kubectl, applyCommand, whyCommand, type Command } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { mergeMembers } from '../sets/merge-members.ts';
+import { explainPod, stateOf } from '../pods/explain-pod.ts';
 import {
   type DerivedExplanation,
   makeReason,
@@ -30,6 +29,7 @@ import {
   type Reason,
   severityOf,
 } from '../reason.ts';
+import { mergeMembers } from '../sets/merge-members.ts';
 import { notesOnClusters, notesOnElection } from './divided-notes.ts';
 
 export function explainDividedSet(

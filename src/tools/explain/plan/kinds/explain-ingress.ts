@@ -5,8 +5,6 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoredAnnotations } from '../../../../core/api/networking/nginx-annotations.ts';
 import { classOf, wantedClass, isOwnIngress } from '../../../../core/api/networking/own-classes.ts';
 import { kubectl, plainKubectl, patchCommand, safeNameArgument } from '../command.ts';
-import { explainDeletion } from './explain-controller.ts';
-import { explainService } from './explain-service.ts';
 import type { ClusterFacts } from '../facts.ts';
 import {
   buildExplanation,
@@ -16,6 +14,8 @@ import {
   type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
+import { explainDeletion } from './explain-controller.ts';
+import { explainService } from './explain-service.ts';
 
 export function explainIngress(ingress: Ingress, facts: ClusterFacts): DerivedExplanation {
   const addresses = (ingress.status?.loadBalancer?.ingress ?? []).flatMap(

@@ -5,14 +5,14 @@ import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { explainPods, podsOf } from '../pods/owned-pods.ts';
+import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 import {
   explainDeletion,
   explainFailedCreate,
   explainUnobservedSpec,
 } from './explain-controller.ts';
-import type { ClusterFacts } from '../facts.ts';
-import { explainPods, podsOf } from '../pods/owned-pods.ts';
-import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 
 export function explainJob(job: Job, facts: ClusterFacts): DerivedExplanation {
   const { succeeded = 0, failed = 0, conditions } = job.status ?? {};

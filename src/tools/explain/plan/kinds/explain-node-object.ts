@@ -5,10 +5,9 @@ import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts'
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, plainKubectl } from '../command.ts';
-import { explainBreakage } from '../pods/explain-breakage.ts';
-import { explainDeletion } from './explain-controller.ts';
-import { explainEviction, OUT_OF_SERVICE } from '../pods/explain-node.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { explainBreakage } from '../pods/explain-breakage.ts';
+import { explainEviction, OUT_OF_SERVICE } from '../pods/explain-node.ts';
 import {
   buildExplanation,
   truncatedListText,
@@ -17,6 +16,7 @@ import {
   type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
+import { explainDeletion } from './explain-controller.ts';
 
 export function explainNodeObject(node: Node, facts: ClusterFacts): DerivedExplanation {
   const isOn = (pod: Pod) => pod.spec?.nodeName === nameOf(node) && !isTerminal(pod);

@@ -1,5 +1,6 @@
 // Services, with the policies before them and the Ingresses that lead to them.
 import { describe, expect, test } from 'vitest';
+import { NOT_ENFORCED_ANNOTATION } from '../../../../cluster/net/policy/plan/policy-meaning.ts';
 import type {
   Deployment,
   Ingress,
@@ -7,7 +8,6 @@ import type {
   NetworkPolicy,
   Service,
 } from '../../../../core/api/generated/types.ts';
-import { NOT_ENFORCED_ANNOTATION } from '../../../../cluster/net/policy/plan/policy-meaning.ts';
 import { build, CRASHED, podNamed, textAbout, verdictOn } from '../objects.fixture.ts';
 
 const labels = { app: 'api' };

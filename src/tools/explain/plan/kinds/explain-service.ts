@@ -1,4 +1,5 @@
 // Explains why connections to a Service reach no pod.
+import { targetPortOf } from '../../../../cluster/controllers/endpointslice/plan/service-endpoints.ts';
 import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type {
   Pod,
@@ -13,17 +14,15 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { targetPortOf } from '../../../../cluster/controllers/endpointslice/plan/service-endpoints.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
+import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import {
   POD_INDEX_LABEL,
   POD_NAME_LABEL,
 } from '../../../../statefulset/controller/plan/identity.ts';
-import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, plainKubectl, patchCommand, whyCommand } from '../command.ts';
-import { explainDeletion } from './explain-controller.ts';
-import { explainPolicies } from '../network/explain-policies.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { explainPolicies } from '../network/explain-policies.ts';
 import { portText } from '../pods/failed-probe.ts';
 import { explainPods } from '../pods/owned-pods.ts';
 import {
@@ -33,6 +32,7 @@ import {
   type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
+import { explainDeletion } from './explain-controller.ts';
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -1,8 +1,8 @@
 // Deployments, DaemonSets, Jobs and CronJobs.
 import { describe, expect, test } from 'vitest';
+import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type { CronJob, DaemonSet, Deployment, Job } from '../../../../core/api/generated/types.ts';
 import { controllerReference } from '../../../../core/api/meta/object.ts';
-import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import { warningAbout } from '../facts.fixture.ts';
 import { build, CRASHED, podNamed, secondsAgo, textAbout, verdictOn } from '../objects.fixture.ts';
 

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
 import type { PolicyPod } from '../../../../cluster/net/policy/plan/plan-policies.ts';
 import {
   DNS,
@@ -7,6 +6,7 @@ import {
   testPolicy,
 } from '../../../../cluster/net/policy/plan/policies.fixture.ts';
 import { NOT_ENFORCED_ANNOTATION } from '../../../../cluster/net/policy/plan/policy-meaning.ts';
+import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
 import { explainConnection } from './explain-connection.ts';
 
 const [client, ...others] = POLICY_PODS.slice(0, 3) as [PolicyPod, PolicyPod, PolicyPod];

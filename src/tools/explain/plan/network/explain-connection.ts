@@ -1,6 +1,4 @@
 // Finds the NetworkPolicies that allow or block a pod's connection.
-import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
-import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   judgeConnection,
   alwaysAllowedAddresses,
@@ -8,8 +6,10 @@ import {
   type Direction,
   type ConnectionEnd,
 } from '../../../../cluster/net/policy/plan/policy-meaning.ts';
-import { whyNotEnforced } from './explain-policies.ts';
+import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
+import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
 import { truncatedListText } from '../reason.ts';
+import { whyNotEnforced } from './explain-policies.ts';
 
 export interface ConnectionFacts {
   readonly from: ConnectionEnd;

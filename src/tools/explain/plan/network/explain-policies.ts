@@ -1,13 +1,4 @@
 // Explains how NetworkPolicies affect connections to a Service from any client.
-import type {
-  NetworkPolicy,
-  NetworkPolicyPeer,
-  Pod,
-  Service,
-  ServicePort,
-} from '../../../../core/api/generated/types.ts';
-import { formatSelector, matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
 import { targetPortOf } from '../../../../cluster/controllers/endpointslice/plan/service-endpoints.ts';
 import {
   coversPort,
@@ -17,6 +8,15 @@ import {
   type Direction,
   type PolicyRule,
 } from '../../../../cluster/net/policy/plan/policy-meaning.ts';
+import type {
+  NetworkPolicy,
+  NetworkPolicyPeer,
+  Pod,
+  Service,
+  ServicePort,
+} from '../../../../core/api/generated/types.ts';
+import { formatSelector, matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { truncatedListText, makeReason, type Reason } from '../reason.ts';

@@ -3,7 +3,8 @@
 import type { Service } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import type { ClusterFacts } from '../facts.ts';
+import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import {
   applyCommand,
   kubectl,
@@ -13,9 +14,8 @@ import {
   rolloutCommand,
   type Command,
 } from '../command.ts';
-import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
-import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { updatePaceText } from '../sets/restarts.ts';
 
 /**

@@ -1,14 +1,10 @@
 // Why a pod that has a node is not ready: its containers, in the order in which they start.
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { ContainerStatus, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import {
-  explainCrash,
-  CRASH_LOOP_THRESHOLDS,
-  shortenErrorMessage,
-  wasLostWithNode,
-} from './explain-crash.ts';
-import { findNamed, newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
+import { NEVER_READY_GATE } from '../../../../core/api/ordinal/restore-marks.ts';
+import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import {
   kubectl,
   logsCommand,
@@ -17,6 +13,14 @@ import {
   whyCommand,
   type Command,
 } from '../command.ts';
+import { findNamed, newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
+import { makeReason, type Reason } from '../reason.ts';
+import {
+  explainCrash,
+  CRASH_LOOP_THRESHOLDS,
+  shortenErrorMessage,
+  wasLostWithNode,
+} from './explain-crash.ts';
 import {
   containerOf,
   probePortMismatch,
@@ -25,12 +29,8 @@ import {
   probeTarget,
 } from './failed-probe.ts';
 import { isInFirstMinutes } from './first-minutes.ts';
-import { makeReason, type Reason } from '../reason.ts';
 import { isRateLimited, pullAdvice } from './pull-advice.ts';
 import { platformAdvice, WRONG_PLATFORM } from './wrong-platform.ts';
-import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import { NEVER_READY_GATE } from '../../../../core/api/ordinal/restore-marks.ts';
-import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 
 /** One reason for each failing container, or the pod's own reason if none is failing. */
 export function explainContainers(pod: Pod, facts: ClusterFacts): Reason[] {

@@ -1,15 +1,19 @@
 // Explains why a container exited, from its status and the end of its log.
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   ContainerStateTerminated,
   ContainerStatus,
   Pod,
 } from '../../../../core/api/generated/types.ts';
-import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import { REPAIR_ADVICE } from '../../../../core/base/pure/repair-advice.ts';
 import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
+import { REPAIR_ADVICE } from '../../../../core/base/pure/repair-advice.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
+import { kubectl, logsCommand } from '../command.ts';
+import { logKey, newestWarning, type ClusterFacts } from '../facts.ts';
+import { makeReason, type Reason } from '../reason.ts';
 import { explainFullClaims, NO_SPACE, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
+import { deniedClaimPath, ownerAdvice } from './denied-files.ts';
 import {
   containerOf,
   killingProbe,
@@ -17,10 +21,6 @@ import {
   probeCause,
   probeTarget,
 } from './failed-probe.ts';
-import { logKey, newestWarning, type ClusterFacts } from '../facts.ts';
-import { kubectl, logsCommand } from '../command.ts';
-import { makeReason, type Reason } from '../reason.ts';
-import { deniedClaimPath, ownerAdvice } from './denied-files.ts';
 import { runsAsPlainProcesses } from './plain-processes.ts';
 import { platformAdvice } from './wrong-platform.ts';
 

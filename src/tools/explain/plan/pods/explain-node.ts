@@ -5,13 +5,13 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
-import { POD_NAME_LABEL } from '../../../../statefulset/controller/plan/identity.ts';
-import { fencedSecondsOf } from '../../../../statefulset/controller/plan/fencing/guard-container.ts';
-import { explainOverlappingBudgets } from '../sets/explain-budgets.ts';
-import type { ClusterFacts } from '../facts.ts';
-import { kubectl, plainKubectl, safeNameArgument, patchCommand } from '../command.ts';
-import { truncatedListText, makeReason, type Reason } from '../reason.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { fencedSecondsOf } from '../../../../statefulset/controller/plan/fencing/guard-container.ts';
+import { POD_NAME_LABEL } from '../../../../statefulset/controller/plan/identity.ts';
+import { kubectl, plainKubectl, safeNameArgument, patchCommand } from '../command.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { truncatedListText, makeReason, type Reason } from '../reason.ts';
+import { explainOverlappingBudgets } from '../sets/explain-budgets.ts';
 
 /** The node that the pod is on, if it is known. */
 function nodeOf(pod: Pod, { nodes = [] }: ClusterFacts): Node | undefined {

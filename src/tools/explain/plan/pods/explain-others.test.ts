@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { buildSet } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
-import { explainOtherPods } from './explain-others.ts';
 import { buildFacts, memberOf } from '../facts.fixture.ts';
+import { explainOtherPods } from './explain-others.ts';
 
 const set = buildSet();
 

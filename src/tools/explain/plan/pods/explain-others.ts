@@ -4,8 +4,8 @@ import { controllerOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { explainLonePod } from '../explain-object.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { owningWorkloadKeyOf, workloadKeysOf } from './owned-pods.ts';
 import type { DerivedExplanation } from '../reason.ts';
+import { owningWorkloadKeyOf, workloadKeysOf } from './owned-pods.ts';
 
 /** Explains one pod per owner, because the others usually have the same reason. */
 export function explainOtherPods(facts: ClusterFacts): DerivedExplanation[] {

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
+import {
+  buildNode,
+  buildPod,
+} from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type {
   PersistentVolumeClaim,
   PodSpec,
   StorageClass,
 } from '../../../../core/api/generated/types.ts';
-import {
-  buildNode,
-  buildPod,
-} from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import { writeReasons, writeStep } from '../../written.ts';
-import { explainPlacement } from './explain-placement.ts';
 import { buildFacts } from '../facts.fixture.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { explainPlacement } from './explain-placement.ts';
 
 function explain(spec: Partial<PodSpec>, parts: Partial<ClusterFacts> = {}, requests = {}) {
   const reasons = explainPlacement(buildPod('web-0', { spec, requests }), buildFacts(parts));

@@ -1,11 +1,4 @@
 // Explains why a pod is unscheduled, by running the scheduler's filters on each node.
-import { EXISTING_ANTI_AFFINITY } from '../../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
-import type { Node, Pod } from '../../../../core/api/generated/types.ts';
-import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
-import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import {
   chooseNode,
   type ClusterView,
@@ -16,31 +9,37 @@ import {
   SCHEDULER_NAME,
 } from '../../../../cluster/controllers/scheduler/plan/cluster-state.ts';
 import type { SchedulerNodeInfo } from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
+import { EXISTING_ANTI_AFFINITY } from '../../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
 import {
   schedulerPodInfo,
   type SchedulerPodInfo,
 } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import type { Node, PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { hasMovedGate } from '../../../../core/api/ordinal/move-record.ts';
 import {
   blockerSelects,
   isRestoreBlockerPod,
   STOPS_FOR_BACKUP,
 } from '../../../../core/api/ordinal/restore-blocker.ts';
+import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
+import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { explainMissingClaim } from '../volumes/missing-claim.ts';
-import { explainClaim } from '../volumes/explain-claim.ts';
-import type { ClusterFacts } from '../facts.ts';
 import { kubectl, plainKubectl, whyCommand } from '../command.ts';
-import { volumeRecoveryAdviceOf } from '../volumes/lost-volume.ts';
+import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
+import { explainClaim } from '../volumes/explain-claim.ts';
+import { volumeRecoveryAdviceOf } from '../volumes/lost-volume.ts';
+import { explainMissingClaim } from '../volumes/missing-claim.ts';
 import {
   explainUnfitNodes,
   isOnlyCordoned,
   PERMANENT_REASONS,
   TOLERABLE_REASONS,
 } from './unfit-nodes.ts';
-import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 
 /** What keeps the pod from getting a node. */
 export function explainPlacement(pod: Pod, facts: ClusterFacts): Reason[] {

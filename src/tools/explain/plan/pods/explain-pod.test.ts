@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type { ContainerStatus, Node, Pod } from '../../../../core/api/generated/types.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { writeReasons, writeStep } from '../../written.ts';
-import { explainPod } from './explain-pod.ts';
-import { logKey, type ClusterFacts } from '../facts.ts';
 import { buildFacts, memberOf, warningAbout } from '../facts.fixture.ts';
+import { logKey, type ClusterFacts } from '../facts.ts';
+import { explainPod } from './explain-pod.ts';
 
 const set = buildSet();
 

@@ -1,27 +1,27 @@
 // Why one pod is not ready, does not end or may not be evicted.
-import type { Pod } from '../../../../core/api/generated/types.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
+import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalizer.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
-import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { explainInjectedFaults } from './explain-breakage.ts';
+import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { kubectl, removeFinalizersCommand } from '../command.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { makeReason, type MemberState, type Reason } from '../reason.ts';
 import { explainClaim } from '../volumes/explain-claim.ts';
+import { explainFullClaims } from '../volumes/explain-full-volume.ts';
+import { explainInjectedFaults } from './explain-breakage.ts';
 import { explainContainers } from './explain-containers.ts';
 import {
   explainCrashLoops,
   explainPodFailure,
   lastLinesOfFailedContainer,
 } from './explain-crash.ts';
-import { explainFullClaims } from '../volumes/explain-full-volume.ts';
 import { explainEviction, explainLostNode, explainSilentNode } from './explain-node.ts';
 import { explainPlacement } from './explain-placement.ts';
-import type { ClusterFacts } from '../facts.ts';
-import { kubectl, removeFinalizersCommand } from '../command.ts';
-import { makeReason, type MemberState, type Reason } from '../reason.ts';
 
 export function stateOf(pod: Pod | undefined): MemberState {
   if (!pod) return 'missing';

@@ -1,4 +1,5 @@
 // Finds a workload's pods and merges their reasons, which pods of one template usually share.
+import { HASH_LABEL } from '../../../../cluster/controllers/deployment/plan/replica-sets.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -6,10 +7,9 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { HASH_LABEL } from '../../../../cluster/controllers/deployment/plan/replica-sets.ts';
-import { explainPod } from './explain-pod.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { reasonAbout, type Reason } from '../reason.ts';
+import { explainPod } from './explain-pod.ts';
 
 /** Derives the Deployment from the ReplicaSet's name, so that ReplicaSets need not be read. */
 export function owningWorkloadKeyOf(pod: Pod): string {

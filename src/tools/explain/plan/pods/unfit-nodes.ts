@@ -1,27 +1,27 @@
 // Adds numbers and names to upstream's messages about nodes that do not fit a pod.
-import {
-  formatQuantity,
-  milliQuantity,
-  wholeQuantity,
-} from '../../../../core/api/meta/quantity.ts';
 import type { UnfitNode } from '../../../../cluster/controllers/scheduler/plan/choose-node.ts';
 import {
   PORTS_TAKEN,
   portsClash,
   type SchedulerNodeInfo,
 } from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
-import type { SchedulerPodInfo } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
 import {
   AFFINITY_MISMATCH,
   ANTI_AFFINITY_MISMATCH,
   EXISTING_ANTI_AFFINITY,
 } from '../../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
+import type { SchedulerPodInfo } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
 import { VOLUME_NODE_AFFINITY_MISMATCH } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
+import { lastApplied } from '../../../../core/api/meta/patch/last-applied.ts';
+import {
+  formatQuantity,
+  milliQuantity,
+  wholeQuantity,
+} from '../../../../core/api/meta/quantity.ts';
 import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { type Command, plainKubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { unreachableVolumeRemedy } from './volume-reach.ts';
-import { lastApplied } from '../../../../core/api/meta/patch/last-applied.ts';
 
 export interface UnfitNodesReason {
   /** `2 lack cpu (4 wanted, at most 1500m free)`. */

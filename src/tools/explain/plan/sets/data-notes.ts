@@ -1,22 +1,22 @@
 // The notes of `why` on a set's PVCs: edits that they lack, deletions that are to come, and claim
 // templates that nothing mounts.
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
-import { missingClaimWarnings } from '../../../../core/api/ordinal/stopped-claims.ts';
 import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
+import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
+import { missingClaimWarnings } from '../../../../core/api/ordinal/stopped-claims.ts';
 import {
   unmountedClaimTemplates,
   unmountedText,
 } from '../../../../core/api/ordinal/unmounted-templates.ts';
+import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { pendingDeletions } from '../forecast/pending-deletions.ts';
 import { truncatedListText } from '../reason.ts';
-import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
+import { notesOnClaimEdits } from '../volumes/claim-edit-notes.ts';
+import { notesOnDataOutside } from '../volumes/data-outside.ts';
 import { snapshotOf } from './engine-view.ts';
 import { laterSet } from './planned-set.ts';
-import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
-import { notesOnDataOutside } from '../volumes/data-outside.ts';
-import { notesOnClaimEdits } from '../volumes/claim-edit-notes.ts';
 
 export function notesOnData(set: AnySet, facts: ClusterFacts): string[] {
   const running = setWithRunningSpec(set, facts);

@@ -1,19 +1,19 @@
 // A set as its controller sees it, so that the planner decides here as it would in the cluster.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { isCordoned } from '../../../../statefulset/controller/plan/leader/drain.ts';
-import { isFileSystemResizePending } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
 import { leaderRecord } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
-import { groupKeyOf } from '../../../../statefulset/controller/plan/rollout/group.ts';
-import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import {
   memberPodsOf,
   snapshotRevisionsOf,
 } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { groupKeyOf } from '../../../../statefulset/controller/plan/rollout/group.ts';
+import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { isFileSystemResizePending } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
 import type { ClusterFacts } from '../facts.ts';
 
 /** The snapshot of the controller's next sync. */

@@ -6,7 +6,6 @@ import type {
   PersistentVolumeClaim,
   Pod,
 } from '../../../../core/api/generated/types.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   controllerOf,
   isObserved,
@@ -14,17 +13,18 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { hasMovedGate } from '../../../../core/api/ordinal/move-record.ts';
 import { chargeQuota } from '../../../../core/api/quota/charge-quota.ts';
 import { claimEvaluator } from '../../../../core/api/quota/claim-evaluator.ts';
 import { podEvaluator } from '../../../../core/api/quota/pod-evaluator.ts';
 import type { QuotaEvaluator } from '../../../../core/api/quota/quota-evaluator.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { kubectl, plainKubectl, safeNameArgument } from '../command.ts';
+import { eventTime, newestEvent, type ClusterFacts } from '../facts.ts';
+import { makeReason, type Reason } from '../reason.ts';
 import { explainSilentController } from './controller-silence.ts';
 import { explainRival } from './explain-rival.ts';
-import { eventTime, newestEvent, type ClusterFacts } from '../facts.ts';
-import { kubectl, plainKubectl, safeNameArgument } from '../command.ts';
-import { makeReason, type Reason } from '../reason.ts';
 
 /** What the controller would create now. */
 export interface PodAndClaimsToCreate {

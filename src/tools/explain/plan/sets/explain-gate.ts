@@ -9,6 +9,8 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { isDividedSet } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
@@ -19,15 +21,13 @@ import {
 } from '../../../../statefulset/controller/plan/identity.ts';
 import { isLeaderPod } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
 import { noSpareMemberMessage } from '../../../../statefulset/controller/plan/membership/quorum.ts';
-import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { verifyFailureOf } from '../../../../statefulset/controller/plan/rollout/verify.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { GATES, type GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
 import { setWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
-import { quoted } from '../../../../core/base/pure/command.ts';
 import { kubectl, patchCommand, type Command, whyCommand } from '../command.ts';
-import { explainLeavingPod, explainPendingLeave } from './explain-leaving.ts';
 import { makeReason, type Reason } from '../reason.ts';
+import { explainLeavingPod, explainPendingLeave } from './explain-leaving.ts';
 import { updatePaceText, restartAdviser } from './restarts.ts';
 
 /** Gates about a pod's own state and PVCs, which explain-pod.ts explains. */

@@ -1,5 +1,6 @@
 // What `why` and `plan` say about a scale-down that is taken back, and about other budgets.
 import { expect, it } from 'vitest';
+import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type {
   Pod,
   PodDisruptionBudget,
@@ -7,7 +8,6 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
-import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import {
   LEAVE_FAILED,
   LEAVING_ANNOTATION,
@@ -17,10 +17,10 @@ import {
   claimTemplate,
   storedClaim,
 } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
-import { explainEviction } from '../pods/explain-node.ts';
-import { explainSet } from './explain-set.ts';
 import { buildFacts, commandsFor, memberOf, withObservedStatus } from '../facts.fixture.ts';
 import { forecastSet } from '../forecast/forecast-set.ts';
+import { explainEviction } from '../pods/explain-node.ts';
+import { explainSet } from './explain-set.ts';
 
 const read = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
 const setOf = (spec: Partial<AnySetSpec>) =>

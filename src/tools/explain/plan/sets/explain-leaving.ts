@@ -3,6 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { claimNames, desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { claimsOfOrdinal } from '../../../../statefulset/controller/plan/claim-changes.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import {
@@ -22,7 +23,6 @@ import {
 } from '../../../../statefulset/controller/plan/membership/restart-to-leave.ts';
 import { skipLeaveAnnotation } from '../../../../statefulset/controller/plan/membership/skip-leave.ts';
 import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/membership/started-members.ts';
-import { claimNames, desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import {
   hasStarted,
   isBroken,
@@ -31,8 +31,8 @@ import {
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
-import { truncatedListText, makeReason, type Reason, type Step } from '../reason.ts';
 import { pendingDeletions } from '../forecast/pending-deletions.ts';
+import { truncatedListText, makeReason, type Reason, type Step } from '../reason.ts';
 
 export const isLeavingWait = ({ gate }: Wait) =>
   gate === 'MemberLeaves' || gate === 'LeaveUnfinished';

@@ -5,8 +5,8 @@ import {
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../../core/api/ordinal/move-record.ts';
 import { buildSet } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
-import { explainSet } from './explain-set.ts';
 import { buildFacts } from '../facts.fixture.ts';
+import { explainSet } from './explain-set.ts';
 
 function reasonWith(annotations: Record<string, string>) {
   const set = buildSet({ replicas: 0 });

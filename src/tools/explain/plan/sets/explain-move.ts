@@ -1,14 +1,12 @@
 // Explains a set that `ordinal move` is moving or has moved away. From its spec alone, such a set
 // would look healthy.
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { runningOrdinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import {
   annotationOf,
   membersOnSide,
   MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
-} from '../../../../core/api/ordinal/move-record.ts';
-import { runningOrdinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import {
   moveRecordOf,
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,

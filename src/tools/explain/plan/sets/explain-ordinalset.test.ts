@@ -1,15 +1,14 @@
 // What `why` and `plan` report for the waits that only an OrdinalSet has, and for oversized sets.
 import { expect, it } from 'vitest';
+import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type { Pod, StatefulSet } from '../../../../core/api/generated/types.ts';
 import { withoutTemplate } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetSpec, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import { buildRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 import { buildOrdinalSet } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
-import { explainSet } from './explain-set.ts';
 import {
   buildFacts,
   commandsFor,
@@ -18,6 +17,7 @@ import {
   memberSummaryLines,
 } from '../facts.fixture.ts';
 import { forecastSet } from '../forecast/forecast-set.ts';
+import { explainSet } from './explain-set.ts';
 
 const read = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
 const hook = { command: ['true'] };

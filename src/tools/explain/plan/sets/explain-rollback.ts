@@ -11,8 +11,8 @@ import { templateAtRevision } from '../../../../statefulset/controller/plan/revi
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { parseImage } from '../../../catalog/plan/image.ts';
 import { kubectl, rolloutCommand, objectArguments } from '../command.ts';
-import { mayHaveRejectedData } from '../pods/explain-crash.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { mayHaveRejectedData } from '../pods/explain-crash.ts';
 import type { Reason, Step } from '../reason.ts';
 import { needsDeletion } from './replacement.ts';
 

@@ -13,9 +13,9 @@ import {
   abandonedMessage,
   abandonedMigrationOf,
 } from '../../../../statefulset/controller/plan/volumes/abandoned-migration.ts';
-import { explainSilentController } from './controller-silence.ts';
 import { kubectl, removeFinalizersCommand } from '../command.ts';
 import { truncatedListText, makeReason, type Reason } from '../reason.ts';
+import { explainSilentController } from './controller-silence.ts';
 import { updatePaceText } from './restarts.ts';
 
 export function explainSetWaits(snapshot: Snapshot, { refusal, stages }: Plan): Reason[] {

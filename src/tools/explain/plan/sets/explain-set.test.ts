@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
 import { LEAVING_ANNOTATION } from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
-import { formatTime } from '../../../../core/base/pure/time.ts';
-import { explainSet } from './explain-set.ts';
 import {
   buildFacts,
   commandsFor,
@@ -13,6 +12,7 @@ import {
   memberSummaryLines,
   warningAbout,
 } from '../facts.fixture.ts';
+import { explainSet } from './explain-set.ts';
 
 const web = withObservedStatus(buildSet());
 const members = (...states: ('ready' | 'unready')[]) =>

@@ -10,13 +10,16 @@ import {
   isStoppedOrStarting,
   type AnySet,
 } from '../../../../core/api/ordinal/any-set.ts';
+import { desiredOrdinals, isClaimOfSet, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
+import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
 import {
   ordinalOf,
   parsePodName,
   revisionOf,
 } from '../../../../statefulset/controller/plan/identity.ts';
-import { desiredOrdinals, isClaimOfSet, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { memberPodsOf, plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { Plan, Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import {
@@ -24,36 +27,14 @@ import {
   claimCollisionMessage,
 } from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
-import { quoted } from '../../../../core/base/pure/command.ts';
 import { kubectl } from '../command.ts';
-import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
-import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
-import { snapshotOf } from './engine-view.ts';
-import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
-import { editedObjectOf } from './edited-object.ts';
-import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
-import { notesOnBudgets } from './explain-budgets.ts';
-import { explainCreation } from './explain-creation.ts';
-import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
-import { explainHold } from './explain-hold.ts';
-import { notesOnKeptClaims, troubleOfHelper } from './explain-migration.ts';
-import { explainRepelled } from './repelling-pods.ts';
-import { explainLeader } from './explain-leader.ts';
-import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
-import { explainMove } from './explain-move.ts';
-import { explainPeerDnsWait } from '../network/explain-peers.ts';
-import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
-import { overdue } from '../pods/first-minutes.ts';
-import { explainRival } from './explain-rival.ts';
-import { explainRollback } from './explain-rollback.ts';
-import { explainSetService } from '../network/explain-set-service.ts';
-import { explainSetWaits } from './explain-set-waits.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withHelmRemedies } from '../helm-remedies.ts';
 import { explainDividedSet } from '../kinds/explain-divided.ts';
-import { notesOnHeldFields } from './held-fields.ts';
-import { mergeMembers } from './merge-members.ts';
-import { explainOutdated } from './outdated-pods.ts';
+import { explainPeerDnsWait } from '../network/explain-peers.ts';
+import { explainSetService } from '../network/explain-set-service.ts';
+import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
+import { overdue } from '../pods/first-minutes.ts';
 import {
   makeReason,
   severityOf,
@@ -61,10 +42,28 @@ import {
   type MemberReport,
   type Reason,
 } from '../reason.ts';
+import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
+import { notesOnData } from './data-notes.ts';
+import { editedObjectOf } from './edited-object.ts';
+import { snapshotOf } from './engine-view.ts';
+import { notesOnBudgets } from './explain-budgets.ts';
+import { explainCreation } from './explain-creation.ts';
+import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
+import { explainHold } from './explain-hold.ts';
+import { explainLeader } from './explain-leader.ts';
+import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
+import { notesOnKeptClaims, troubleOfHelper } from './explain-migration.ts';
+import { explainMove } from './explain-move.ts';
+import { explainRival } from './explain-rival.ts';
+import { explainRollback } from './explain-rollback.ts';
+import { explainSetWaits } from './explain-set-waits.ts';
+import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
+import { notesOnHeldFields } from './held-fields.ts';
+import { mergeMembers } from './merge-members.ts';
+import { explainOutdated } from './outdated-pods.ts';
+import { explainRepelled } from './repelling-pods.ts';
 import { explainReplacement, hasNewTemplate, isStuck } from './replacement.ts';
 import { undoStep } from './undo-step.ts';
-import { notesOnData } from './data-notes.ts';
-import { plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {

@@ -2,11 +2,11 @@
 import { DEFAULT_VERSION } from '../../../../core/api/emulated-version.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { withDefaults, decodeErrorOf } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { withDefaults, decodeErrorOf } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
+import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 
 const read = withDefaults({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION });
 

@@ -1,20 +1,20 @@
 // A well-known problem of StatefulSets: an unready pod is not replaced when its template is
 // corrected, because the set waits for that very pod. The planner is asked whether this is the
 // case.
+import { requiredObjects } from '../../../../core/api/core/pod/required-objects.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../../../../core/api/meta/object.ts';
-import { revisionForNewPod } from '../../../../statefulset/controller/plan/new-pod.ts';
 import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { revisionForNewPod } from '../../../../statefulset/controller/plan/new-pod.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { missingObjectText } from '../pods/explain-containers.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
 import { forcedRolloutSteps } from './forced-rollout.ts';
 import { undoStep } from './undo-step.ts';
-import { requiredObjects } from '../../../../core/api/core/pod/required-objects.ts';
-import { missingObjectText } from '../pods/explain-containers.ts';
 
 const STUCK = 'StuckRollout';
 

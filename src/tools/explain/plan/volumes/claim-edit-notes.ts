@@ -1,9 +1,9 @@
 // What the edits of an OrdinalSet's claim templates do to its existing PVCs, and what they do not
 // reach (OS-416 … OS-418). `plan` and `why` take the edits from the controller's planner.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { controllerOf, isObserved, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { validateLabels } from '../../../../core/api/meta/labels.ts';
 import { fieldPath } from '../../../../core/api/meta/field-errors.ts';
+import { validateLabels } from '../../../../core/api/meta/labels.ts';
+import { controllerOf, isObserved, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';

@@ -3,11 +3,11 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
-import { buildSetWithClaims } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
-import { OLD_VOLUME_ANNOTATION } from '../../../../statefulset/controller/plan/claims.ts';
-import { terminatingClaimWarnings } from './deleted-claims.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
+import { OLD_VOLUME_ANNOTATION } from '../../../../statefulset/controller/plan/claims.ts';
+import { buildSetWithClaims } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { build, secondsAgo, textAbout } from '../objects.fixture.ts';
+import { terminatingClaimWarnings } from './deleted-claims.ts';
 
 const claimOf = (phase: string, metadata = {}) =>
   build<PersistentVolumeClaim>('PersistentVolumeClaim', 'data', {

@@ -3,8 +3,8 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import type { ClusterFacts } from '../facts.ts';
 import { OLD_VOLUME_ANNOTATION } from '../../../../statefulset/controller/plan/claims.ts';
+import type { ClusterFacts } from '../facts.ts';
 
 /** Warns about terminating PVCs, which disappear as soon as the change stops `pods`. */
 export function terminatingClaimWarnings(

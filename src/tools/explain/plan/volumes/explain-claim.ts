@@ -1,4 +1,7 @@
 // Explains why a PVC is unbound or stuck in deletion.
+import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
+import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -7,12 +10,9 @@ import type {
   StorageClass,
 } from '../../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { classOf, waitsForConsumer } from '../../../../core/api/storage/match-volume.ts';
 import { driverOf, hasDriver, NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
-import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
-import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
-import { newestWarning, type ClusterFacts } from '../facts.ts';
+import { classOf, waitsForConsumer } from '../../../../core/api/storage/match-volume.ts';
+import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import {
   kubectl,
   plainKubectl,
@@ -21,12 +21,12 @@ import {
   retainCommand,
   safeNameArgument,
 } from '../command.ts';
-import { explainCorrectedSize, leastRequestOf } from './corrected-size.ts';
-import { pendingResize } from './pending-resize.ts';
+import { newestWarning, type ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
-import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { explainOutdatedClass, isReplaceable, recreationOf } from './unbound-claim-steps.ts';
+import { explainCorrectedSize, leastRequestOf } from './corrected-size.ts';
 import { isRetained } from './deleted-claims.ts';
+import { pendingResize } from './pending-resize.ts';
+import { explainOutdatedClass, isReplaceable, recreationOf } from './unbound-claim-steps.ts';
 
 /** Returns undefined if the PVC is bound and healthy, or only waits for its pod. */
 export function explainClaim(

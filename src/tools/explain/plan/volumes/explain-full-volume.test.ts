@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { explainFullClaim } from './explain-full-volume.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { explainFullClaim } from './explain-full-volume.ts';
 
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
 const facts = {

@@ -5,13 +5,6 @@ import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts'
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
-import { kubectl, resizeCommand } from '../command.ts';
-import { explainBreakage } from '../pods/explain-breakage.ts';
-import { logKey, type ClaimUsageStats, type ClusterFacts } from '../facts.ts';
-import { doubledSize, largerVolumeSteps } from './larger-volume.ts';
-import { pendingResize } from './pending-resize.ts';
-import { makeReason, type Reason } from '../reason.ts';
-import { canGrow } from '../forecast/workarounds.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 import {
@@ -19,6 +12,13 @@ import {
   isSmallerSize,
   requestedSizeOf,
 } from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
+import { kubectl, resizeCommand } from '../command.ts';
+import { logKey, type ClaimUsageStats, type ClusterFacts } from '../facts.ts';
+import { canGrow } from '../forecast/workarounds.ts';
+import { explainBreakage } from '../pods/explain-breakage.ts';
+import { makeReason, type Reason } from '../reason.ts';
+import { doubledSize, largerVolumeSteps } from './larger-volume.ts';
+import { pendingResize } from './pending-resize.ts';
 
 const MIB = 2 ** 20;
 /**

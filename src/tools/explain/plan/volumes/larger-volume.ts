@@ -12,6 +12,7 @@ import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
+import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { commandOf } from '../../../../core/base/pure/command.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
@@ -24,7 +25,6 @@ import {
 import { applyCommand, kubectl, objectArguments, patchCommand, retainCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { Step } from '../reason.ts';
-import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 
 /** Twice the PVC's capacity, as a quantity. */
 export function doubledSize(claim: PersistentVolumeClaim): string {

@@ -2,6 +2,7 @@
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../../../../core/api/meta/object.ts';
+import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import {
   INCOMPLETE_RESTORE_ANNOTATION,
   RESTORED_FROM,
@@ -19,7 +20,6 @@ import { MIGRATION_SET_ANNOTATION } from '../../../../statefulset/controller/pla
 import { applyCommand, kubectl, type Command } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
-import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 
 const OF_RESTORE_OR_MIGRATION = [
   RESTORING_ANNOTATION,

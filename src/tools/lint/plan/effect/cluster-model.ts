@@ -5,10 +5,10 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, ordinalState } from '../../../../core/api/ordinal/members.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
+import { templateClaimsOf } from '../../../catalog/plan/data/workload.ts';
 import type { KnownStorage } from '../../../owners/plan/storage.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import type { KindRulesLookup } from '../renders.ts';
-import { templateClaimsOf } from '../../../catalog/plan/data/workload.ts';
 import { blockedExpansionOf } from './growth.ts';
 import {
   changesOnlyMutableFields,

@@ -1,15 +1,15 @@
 // Computes once what the deployer does to each object. The rules read only the result.
 import type { Job, PersistentVolume, StorageClass } from '../../../../core/api/generated/types.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isRetained, volumeOf, type KnownStorage } from '../../../owners/plan/storage.ts';
 import { applicationOf } from '../application.ts';
 import { identityOf } from '../object-names.ts';
-import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import type { RenderedVersions, KindRulesLookup } from '../renders.ts';
 import { ClusterModel } from './cluster-model.ts';
 import type { Deployer, ApplicationVersion } from './deployer.ts';
-import { helmDeployer } from './helm.ts';
 import { RECENT_HELM } from './helm-versions.ts';
+import { helmDeployer } from './helm.ts';
 import { kubectlDeployer } from './kubectl.ts';
 import { isDeletedOrReplaced, type ObjectOutcome, type ObjectRefusal } from './outcome.ts';
 

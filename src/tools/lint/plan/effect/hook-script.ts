@@ -1,9 +1,9 @@
 // Reads the `kubectl delete` commands in the script of a hook. Charts use them to get past a change
 // of an immutable field.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { Application } from '../application.ts';
 import { commandAndConfigTextsOf } from '../../../catalog/plan/data/data-paths.ts';
 import { allContainers, podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
+import type { Application } from '../application.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
 const KINDS: Readonly<Record<string, RegExp>> = {

@@ -7,12 +7,12 @@ import type {
   StatusCause,
 } from '../../../../core/api/generated/types.ts';
 import type { KindRules, RuleContext } from '../../../../core/api/kind-rules.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { mergeManifest } from '../../../../core/api/meta/patch/merge-manifest.ts';
 import { builtinTypes } from '../../../../core/api/meta/type-model.ts';
-import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import type { KindRulesLookup } from '../renders.ts';
 
 const CONTEXT: RuleContext = {

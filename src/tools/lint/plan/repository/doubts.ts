@@ -1,17 +1,17 @@
 // Lowers an error to a warning if the repository alone cannot show that it will occur. The
 // behaviour of clusters and deployers is modelled in `effect/`, not here.
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import { applicationOf, objectsOfKind } from '../application.ts';
 import type { Finding } from '../finding.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
-import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { successionsOf } from '../successors.ts';
+import { changesKnownValues } from './changed-values.ts';
 import { manifestsOf, type FindingContext } from './finding-context.ts';
 import { asGenerated } from './generated-secrets.ts';
 import { unexaminedReasonOf } from './pairs.ts';
-import { changesKnownValues } from './changed-values.ts';
 import { lineWithValue } from './places.ts';
 import { containsPlaceholder, textOfField, textOfObject } from './unknown-values.ts';
 

@@ -1,6 +1,7 @@
 // A finding together with what is known about it in the repository.
 import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { templateClaimsOf } from '../../../catalog/plan/data/workload.ts';
 import { applicationOf } from '../application.ts';
 import type { Change } from '../change.ts';
 import { rootDeletionOf } from '../deletions.ts';
@@ -9,7 +10,6 @@ import type { Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
 import { rejectedFields } from '../rejected-fields.ts';
 import { RULE_TRAITS } from '../rule-traits.ts';
-import { templateClaimsOf } from '../../../catalog/plan/data/workload.ts';
 import { isChangedAndRendered, upgradedObjects, type RenderedApplicationPair } from './pairs.ts';
 import type { Removal } from './removals.ts';
 import type { ControllerName } from './rendered-application.ts';

@@ -10,14 +10,14 @@ import type { Acceptance, Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
 import type { RenderedVersions, KindRulesLookup } from '../renders.ts';
 import { withoutSecrets } from '../without-secrets.ts';
+import { downgradeIfUncertain } from './doubts.ts';
+import { editsOf, type Edit } from './edits.ts';
 import {
   findingContextOf,
   isDeployerResource,
   ownerFinder,
   type FindingContext,
 } from './finding-context.ts';
-import { downgradeIfUncertain } from './doubts.ts';
-import { editsOf, type Edit } from './edits.ts';
 import { deletedWithApplication } from './own-rules.ts';
 import {
   groupPairsByCluster,

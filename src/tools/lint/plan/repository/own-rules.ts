@@ -5,8 +5,8 @@ import type { Rule } from '../change.ts';
 import { remediatesByUninstalling } from '../effect/flux.ts';
 import type { Problem } from '../finding.ts';
 import { owningDatabasesOf, unretainedClaimsOf } from '../rules/pvc-deleted-on-uninstall.ts';
-import type { OwnerOf } from './finding-context.ts';
 import { keepAnnotationOf, versionAdviceOf } from './edits.ts';
+import type { OwnerOf } from './finding-context.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 import { fateOnDeletion, fateOnUninstall, applyingToolOf, declarationTitleOf } from './tools.ts';
 

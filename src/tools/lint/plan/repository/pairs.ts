@@ -4,11 +4,11 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import { applicationOf } from '../application.ts';
+import { fieldLocation } from '../field-place.ts';
+import { invalidManifest } from '../invalid-manifest.ts';
 import { identityOf } from '../object-names.ts';
 import type { RenderedApplication, ApplicationsByRevision } from './rendered-application.ts';
 import { withoutUnreadableFields } from './unknown-values.ts';
-import { fieldLocation } from '../field-place.ts';
-import { invalidManifest } from '../invalid-manifest.ts';
 
 export interface RenderedApplicationPair {
   /** The new version of the application, or the old one if it is removed. */

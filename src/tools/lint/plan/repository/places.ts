@@ -7,13 +7,13 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { fieldLocation } from '../field-place.ts';
 import { RULE_TRAITS } from '../rule-traits.ts';
-import { manifestsOf, type FindingContext } from './finding-context.ts';
 import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
+import { manifestsOf, type FindingContext } from './finding-context.ts';
 import type { RenderedApplicationPair } from './pairs.ts';
 import type { Removal } from './removals.ts';
 import type { SourceLocation, RenderedApplication, SourceFile } from './rendered-application.ts';
-import { fieldLocation } from '../field-place.ts';
 
 interface Document extends SourceLocation {
   readonly kind: string;

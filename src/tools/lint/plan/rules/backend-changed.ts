@@ -1,20 +1,20 @@
 // The part of data-left-behind about servers that can store their data in several ways.
-import type { Rule } from '../change.ts';
 import {
   backendOf,
   locateContainerPath,
   outlivesPod,
 } from '../../../catalog/plan/data/data-directories.ts';
+import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
 import {
   hasKnownImage,
   serversIn,
   successorAmong,
   type DatabaseContainer,
 } from '../../../catalog/plan/data/servers.ts';
-import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
+import { allContainers } from '../../../catalog/plan/data/workload.ts';
+import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { movesFiles } from '../moved-path.ts';
-import { allContainers } from '../../../catalog/plan/data/workload.ts';
 
 export const backendChanged: Rule = ({ before, after }) =>
   [...before.workloads].flatMap(([identity, workload]) => {

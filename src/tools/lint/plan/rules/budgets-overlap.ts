@@ -2,15 +2,15 @@
 // OrdinalSet's own and protect less (OS-333).
 import type { PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { requiredReadyCount } from '../../../../core/api/policy/required-ready-count.ts';
-import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
+import type { Workload } from '../../../catalog/plan/data/workload.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
-import type { Workload } from '../../../catalog/plan/data/workload.ts';
 
 export const budgetsOverlap: Rule = ({ after }) => {
   const byWorkload = new Map<Workload, PodDisruptionBudget[]>();

@@ -4,9 +4,13 @@ import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { objectInNamespaceOf } from '../../../catalog/plan/data/workload.ts';
-import { isDeleted, type Change, type Rule } from '../change.ts';
 import { volumePathOf } from '../../../catalog/plan/data/data-paths.ts';
+import {
+  objectInNamespaceOf,
+  type PvcVolume,
+  type Workload,
+} from '../../../catalog/plan/data/workload.ts';
+import { isDeleted, type Change, type Rule } from '../change.ts';
 import { isDeletedAsHook, keepAnnotationObstacle } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
 import { jobsMounting } from '../jobs.ts';
@@ -14,7 +18,6 @@ import { movedPath, type MovedPath } from '../moved-path.ts';
 import { kindAndNameOf, listText } from '../object-names.ts';
 import { volumeReassignmentSteps } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
-import type { PvcVolume, Workload } from '../../../catalog/plan/data/workload.ts';
 import { backendChanged } from './backend-changed.ts';
 import { dataLeftOnNodes } from './left-on-nodes.ts';
 import { dataLeftWithOperator } from './left-with-operator.ts';

@@ -1,10 +1,8 @@
 // Finds data that is deleted with its pod.
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { ephemeralStorageOf } from '../../../catalog/plan/ephemeral-resources.ts';
-import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
-import type { Application } from '../application.ts';
-import type { Rule } from '../change.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { unmountedText } from '../../../../core/api/ordinal/unmounted-templates.ts';
 import {
   directoriesOffPvc,
   locateVolume,
@@ -13,14 +11,16 @@ import {
   unmountedTemplatesOf,
   type Directory,
 } from '../../../catalog/plan/data/data-directories.ts';
-import { serversIn, type DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
 import { locationText, lossText, mountAdvice } from '../../../catalog/plan/data/data-outside.ts';
 import { hasHiddenSettings } from '../../../catalog/plan/data/hidden-settings.ts';
+import { serversIn, type DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
+import { allContainers, type Workload } from '../../../catalog/plan/data/workload.ts';
+import { ephemeralStorageOf } from '../../../catalog/plan/ephemeral-resources.ts';
+import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
+import type { Application } from '../application.ts';
+import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
-import { allContainers, type Workload } from '../../../catalog/plan/data/workload.ts';
-import { unmountedText } from '../../../../core/api/ordinal/unmounted-templates.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 
 export const dataNotOnPvc: Rule = ({ before, after, live }) => [
   ...[...after.workloads].flatMap(([identity, workload]) => {

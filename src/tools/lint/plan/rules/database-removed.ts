@@ -1,6 +1,7 @@
 // Finds databases that leave the application: workloads that others use, and custom resources.
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { containersOn, type Workload } from '../../../catalog/plan/data/workload.ts';
 import {
   deletesClaims,
   operatedStoreOf,
@@ -13,7 +14,6 @@ import { isDeletedOrReplaced, type ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
-import { containersOn, type Workload } from '../../../catalog/plan/data/workload.ts';
 import { successorOf } from './left-with-operator.ts';
 
 type Clients = ReadonlyMap<string, readonly Workload[]>;

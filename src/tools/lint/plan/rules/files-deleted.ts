@@ -1,5 +1,4 @@
 // Finds new start scripts that can delete a data directory.
-import type { Rule } from '../change.ts';
 import {
   dataPathsOf,
   isDataSetting,
@@ -8,6 +7,7 @@ import {
   variablesOf,
   type ContainerInVersion,
 } from '../../../catalog/plan/data/data-paths.ts';
+import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { containersWithFiles, containerPairsOf, dataVolumeNamesOf } from '../kept-files.ts';
 

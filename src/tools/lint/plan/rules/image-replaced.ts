@@ -1,5 +1,13 @@
 // Finds databases whose files go to an image of another family, such as from Bitnami's to Docker's.
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { locateVolume, outlivesPod } from '../../../catalog/plan/data/data-directories.ts';
+import {
+  dataPathsOf,
+  isDataSetting,
+  volumePathOf,
+  settingsText,
+  type ContainerInVersion,
+} from '../../../catalog/plan/data/data-paths.ts';
 import type { Database, ImageFamily } from '../../../catalog/plan/database.ts';
 import {
   defaultDataDirectoryOf,
@@ -9,14 +17,6 @@ import {
 } from '../../../catalog/plan/families.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import type { Rule } from '../change.ts';
-import { locateVolume, outlivesPod } from '../../../catalog/plan/data/data-directories.ts';
-import {
-  dataPathsOf,
-  isDataSetting,
-  volumePathOf,
-  settingsText,
-  type ContainerInVersion,
-} from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { containersWithFiles, containerPairsOf, type ContainerPair } from '../kept-files.ts';
 

@@ -1,14 +1,14 @@
 // Finds databases that keep their files on a host path or on NFS, and will look for them elsewhere.
-import { defaultDataDirectoryOf } from '../../../catalog/plan/families.ts';
-import type { Rule } from '../change.ts';
 import { backendOf, locateContainerPath } from '../../../catalog/plan/data/data-directories.ts';
+import { comparablePathsOf, DATA_DIRECTORY } from '../../../catalog/plan/data/data-paths.ts';
 import {
   hasKnownImage,
   serversIn,
   successorAmong,
   type DatabaseContainer,
 } from '../../../catalog/plan/data/servers.ts';
-import { comparablePathsOf, DATA_DIRECTORY } from '../../../catalog/plan/data/data-paths.ts';
+import { defaultDataDirectoryOf } from '../../../catalog/plan/families.ts';
+import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 
 export const dataLeftOnNodes: Rule = ({ before, after }) =>

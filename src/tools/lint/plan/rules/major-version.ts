@@ -1,14 +1,14 @@
 // Finds databases and applications whose new version cannot simply open the data of the old one.
 import { catalogEntryOf } from '../../../catalog/plan/catalog.ts';
+import { variablesOf, type ContainerInVersion } from '../../../catalog/plan/data/data-paths.ts';
+import { allContainers, containersOn } from '../../../catalog/plan/data/workload.ts';
 import type { Database } from '../../../catalog/plan/database.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { adviceFor, isBefore, judgeImages, versionOf } from '../../../catalog/plan/versions.ts';
 import type { Change, Rule } from '../change.ts';
-import { variablesOf, type ContainerInVersion } from '../../../catalog/plan/data/data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { containerPairsOf, dataVolumeNamesOf, type ContainerPair } from '../kept-files.ts';
 import { successorContainerOf } from '../successors.ts';
-import { allContainers, containersOn } from '../../../catalog/plan/data/workload.ts';
 import { customResourceVersionRule } from './operated-versions.ts';
 
 export const majorVersionRule: Rule = (change) => {

@@ -3,14 +3,14 @@ import type { HorizontalPodAutoscaler } from '../../../../core/api/generated/typ
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { settingsText, type ContainerInVersion } from '../../../catalog/plan/data/data-paths.ts';
+import type { Workload } from '../../../catalog/plan/data/workload.ts';
 import type { Database } from '../../../catalog/plan/database.ts';
 import { objectsOfKind, type Application } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
-import { settingsText, type ContainerInVersion } from '../../../catalog/plan/data/data-paths.ts';
 import { identityOf, listText } from '../object-names.ts';
 import { fieldProblems } from '../operated-changes.ts';
-import type { Workload } from '../../../catalog/plan/data/workload.ts';
 
 export const membersRemoved: Rule = (change) => {
   const scaled = autoscaledIn(change.after);

@@ -1,8 +1,8 @@
 // Finds databases that refuse the group-writable mode that fsGroup gives their files, when the new
 // version drops the chmod that corrected it.
-import type { Rule } from '../change.ts';
 import { hasPvc } from '../../../catalog/plan/data/data-directories.ts';
 import type { ContainerInVersion } from '../../../catalog/plan/data/data-paths.ts';
+import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import {
   databaseIn,

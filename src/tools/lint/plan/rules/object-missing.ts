@@ -1,8 +1,14 @@
 // Finds objects that pods need, and that the upgrade deletes or never creates.
 import type { Secret } from '../../../../core/api/generated/types.ts';
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  allContainers,
+  objectInNamespaceOf,
+  podWorkloadOf,
+  type Workload,
+} from '../../../catalog/plan/data/workload.ts';
 import { isHook, type Application } from '../application.ts';
-import { objectInNamespaceOf } from '../../../catalog/plan/data/workload.ts';
 import type { Change, Rule } from '../change.ts';
 import { valuesOf } from '../credentials.ts';
 import {
@@ -16,13 +22,7 @@ import { runsScript } from '../effect/hook-script.ts';
 import type { ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, kindAndNameOf } from '../object-names.ts';
-import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { referencesOf } from '../references.ts';
-import {
-  allContainers,
-  podWorkloadOf,
-  type Workload,
-} from '../../../catalog/plan/data/workload.ts';
 import { deletedSecrets } from './secret-regenerated.ts';
 
 export const objectMissing: Rule = (change) => [...missingObjects(change), ...missingKeys(change)];

@@ -1,4 +1,5 @@
 // The part of major-version that is about custom resources, where the operator affects the outcome.
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import {
   fieldsAt,
   conditionHolds,
@@ -19,7 +20,6 @@ import {
   type UpgradeVerdict,
   type Version,
 } from '../../../catalog/plan/versions.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { operatedChanges, type OperatedChange } from '../operated-changes.ts';

@@ -1,8 +1,10 @@
 // Reports the PVCs that an upgrade deletes, whatever the cause.
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
+import type { Workload } from '../../../catalog/plan/data/workload.ts';
 import { objectsOfKind } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { keepAnnotationCommands, stopCommands } from '../commands.ts';
@@ -16,8 +18,6 @@ import {
 import type { ObjectOutcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
-import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
-import type { Workload } from '../../../catalog/plan/data/workload.ts';
 
 const KIND = 'PersistentVolumeClaim';
 

@@ -5,11 +5,15 @@ import type {
   VolumeMount,
 } from '../../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { objectInNamespaceOf } from '../../../catalog/plan/data/workload.ts';
+import {
+  mountsOf,
+  objectInNamespaceOf,
+  type PvcVolume,
+  type Workload,
+} from '../../../catalog/plan/data/workload.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, listText } from '../object-names.ts';
-import { mountsOf, type PvcVolume, type Workload } from '../../../catalog/plan/data/workload.ts';
 
 export const pvcShared: Rule = (change) =>
   [...change.after.workloads.values()].flatMap((workload): Problem[] => {

@@ -4,14 +4,14 @@ import type { Container, Service } from '../../../../core/api/generated/types.ts
 import { jsonText } from '../../../../core/api/meta/exact-json.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
+import { hiddenVariablesOf } from '../../../catalog/plan/data/hidden-settings.ts';
+import { startsServerDirectly } from '../../../catalog/plan/data/server-commands.ts';
 import {
   hasKnownImage,
   serversIn,
   type DatabaseContainer,
 } from '../../../catalog/plan/data/servers.ts';
-import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
-import { hiddenVariablesOf } from '../../../catalog/plan/data/hidden-settings.ts';
-import { startsServerDirectly } from '../../../catalog/plan/data/server-commands.ts';
 import { objectInNamespaceOf, type Workload } from '../../../catalog/plan/data/workload.ts';
 import { isDockerOfficial } from '../../../catalog/plan/families.ts';
 import { objectsOfKind, type Application } from '../application.ts';

@@ -1,14 +1,13 @@
 // Finds Deployments that start a new pod while the old one still has a ReadWriteOnce PVC.
 import type { Deployment, PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import { objectInNamespaceOf, type Workload } from '../../../catalog/plan/data/workload.ts';
 import type { Application } from '../application.ts';
-import { objectInNamespaceOf } from '../../../catalog/plan/data/workload.ts';
 import type { Change, Rule } from '../change.ts';
 import { stopCommands } from '../commands.ts';
 import { updateOf } from '../effect/merged-update.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
-import type { Workload } from '../../../catalog/plan/data/workload.ts';
 
 export const rollingUpdateOnRwo: Rule = (change) =>
   [...change.after.workloads].flatMap(([identity, next]): Problem[] => {

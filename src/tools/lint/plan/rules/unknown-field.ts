@@ -1,4 +1,5 @@
 // Reports fields and kinds that the built-in API groups do not have.
+import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 import { pathText, type ValuePath } from '../../../../core/api/meta/decode-context.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { otherResources } from '../../../../core/api/other-resources.ts';
@@ -10,7 +11,6 @@ import type { Rule } from '../change.ts';
 import { kubectlDeployer } from '../effect/kubectl.ts';
 import type { Problem } from '../finding.ts';
 import { suggestedField } from '../meant-field.ts';
-import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
 
 interface FieldMistake {
   readonly path: ValuePath;

@@ -8,6 +8,7 @@ import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import type { Workload } from '../../../catalog/plan/data/workload.ts';
 import { needsNewPods, recreationSteps } from '../../../owners/plan/recreation.ts';
 import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
 import { isHook } from '../application.ts';
@@ -27,7 +28,6 @@ import type { ObjectOutcome, ObjectRefusal } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
 import { fieldsText, rejectedFields } from '../rejected-fields.ts';
-import type { Workload } from '../../../catalog/plan/data/workload.ts';
 import { losesDirectory } from './data-not-on-pvc.ts';
 
 /** Deleting one of these loses data. */

@@ -1,8 +1,8 @@
 // The files of one revision. All reading goes through this, so no path and no symbolic link of a
 // repository can lead outside it. Paths start at its root, which is `.`, and have forward slashes.
 import { posix } from 'node:path';
-import { buildError, inputError } from '../../render/application-source.ts';
 import { decodeUserFile } from '../../../../core/user-files/user-file.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import { cached } from '../fields.ts';
 
 export interface TreeEntry {

@@ -3,9 +3,9 @@
 import { join, posix } from 'node:path';
 import type { JsonObject } from '../../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { readYamlMapping } from '../../../../core/user-files/user-file.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
 import { filesInArchive } from '../../render/chart-files.ts';
-import { readYamlMapping } from '../../../../core/user-files/user-file.ts';
 import { valuesFile } from '../../render/values-files.ts';
 import { jsonText, mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';

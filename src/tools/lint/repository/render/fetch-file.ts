@@ -1,11 +1,11 @@
 // Gets a file over HTTP, through the proxy that the environment names. It is loaded on demand.
-import { errorMessage } from '../../../../core/base/errors.ts';
-import { withoutLogin } from '../../../catalog/plan/hide-secrets.ts';
 import {
   createConnections,
   type Connections,
 } from '../../../../cluster/node/image/registry/connections.ts';
+import { errorMessage } from '../../../../core/base/errors.ts';
 import { withTimeout } from '../../../../core/base/with-timeout.ts';
+import { withoutLogin } from '../../../catalog/plan/hide-secrets.ts';
 import { inputError, type ProcessContext } from '../../render/application-source.ts';
 
 /** The manifests of an operator with all its CRDs have a few MiB. */

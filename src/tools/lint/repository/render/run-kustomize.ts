@@ -3,8 +3,8 @@ import { chmodSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { buildError, inputError } from '../../render/application-source.ts';
 import { runTool } from '../../../../core/shell/run-tool.ts';
+import { buildError, inputError } from '../../render/application-source.ts';
 import { jsonText } from '../fields.ts';
 import { fileTree } from '../git/file-tree.ts';
 import { objectsIn } from '../manifest-index.ts';
@@ -18,8 +18,8 @@ import {
   writeFolder,
   type Workspace,
 } from '../workspace.ts';
-import { copyKustomization, HELM_GENERATED, type KustomizationCopy } from './copy-kustomization.ts';
 import { cachedBuild } from './cached-build.ts';
+import { copyKustomization, HELM_GENERATED, type KustomizationCopy } from './copy-kustomization.ts';
 import type { Kustomization } from './kustomization-file.ts';
 
 /** A thousand objects take a few seconds. */

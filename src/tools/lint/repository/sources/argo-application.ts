@@ -19,6 +19,7 @@ import { argoDirectory } from './argo-directory.ts';
 import { argoHelm } from './argo-helm.ts';
 import { argoKustomize } from './argo-kustomize.ts';
 import { checkAnnotations } from './argo-manifests.ts';
+import { withUnknownSecrets, behaviourOfPlugin, type PluginBehaviour } from './argo-plugin.ts';
 import { gitLocationOf, type ArgoSource, type SourceTool } from './argo-source.ts';
 import {
   namedTool,
@@ -26,7 +27,6 @@ import {
   withoutEmptyOptions,
   withOverrides,
 } from './argo-tool-options.ts';
-import { withUnknownSecrets, behaviourOfPlugin, type PluginBehaviour } from './argo-plugin.ts';
 
 export const argoApplication: DeclaredSource = {
   deployer: 'argocd',

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { afterAll, test } from 'vitest';
 import { commandRunner } from '../../../runtime/command-runner.ts';
 import { noGnuPrograms } from '../../../runtime/needs-tools.fixture.ts';
-import { archive, buildImage, importImage, type Layer } from './archive-builder.ts';
 import type { StoredImage } from '../image-records.ts';
 import { openImageStore, type ImageStore, type ImageStoreOptions } from '../image-store.ts';
+import { archive, buildImage, importImage, type Layer } from './archive-builder.ts';
 
 type Namespace = Required<Pick<ImageStoreOptions, 'ids' | 'prefix'>>;
 

@@ -15,9 +15,9 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { addressPlan, BRIDGE_MAC } from '../../cluster-network.ts';
 import { commandRunner } from '../../command-runner.ts';
+import type { ContainerConfig } from '../../runtime.ts';
 import { shellRunner } from '../../shell-runner.ts';
 import { runtimeConformance } from '../../testing/runtime-conformance.ts';
-import type { ContainerConfig } from '../../runtime.ts';
 import {
   execOutput,
   logText,
@@ -34,12 +34,12 @@ import {
   enterClusterNamespace,
   removeClusterNamespace,
 } from '../cluster-namespace.ts';
+import { probeSandbox } from '../probe-sandbox.ts';
+import { createSandboxRuntime } from '../sandbox-runtime.ts';
 import { imageTests } from './image-suite.ts';
 import { limitsTests } from './limits-suite.ts';
-import { probeSandbox } from '../probe-sandbox.ts';
 import { processSpaceTests } from './process-space-suite.ts';
 import { propagationTests } from './propagation-suite.ts';
-import { createSandboxRuntime } from '../sandbox-runtime.ts';
 import { scriptOutput, type SandboxTestContext, type SandboxHarness } from './suite-context.ts';
 
 /** The conformance suite and the sandbox's own tests, if `abilities` allow them. */

@@ -2,18 +2,20 @@
 // its node.
 import type { Container, SELinuxOptions } from '../../../generated/types.ts';
 import { safeSysctls } from '../safe-sysctls.ts';
-import { profileChecks } from './profile-checks.ts';
 import {
   containersOf,
   containersWhere,
   distinct,
-  usesUserNamespace,
   namesOf,
+  offendersText,
   plural,
   quoted,
-  offendersText,
+  usesUserNamespace,
+  type CheckedPod,
+  type Finding,
+  type PodCheck,
 } from './pod-check.ts';
-import type { CheckedPod, Finding, PodCheck } from './pod-check.ts';
+import { profileChecks } from './profile-checks.ts';
 
 const CAPABILITIES: readonly string[] = [
   'AUDIT_WRITE',

@@ -6,11 +6,13 @@ import {
   distinct,
   isWindows,
   namesOf,
+  offendersText,
   plural,
   quoted,
-  offendersText,
+  type CheckedPod,
+  type Finding,
+  type PodCheck,
 } from './pod-check.ts';
-import type { CheckedPod, Finding, PodCheck } from './pod-check.ts';
 
 const TYPES: readonly string[] = ['RuntimeDefault', 'Localhost'];
 const APPARMOR_PREFIX = 'container.apparmor.security.beta.kubernetes.io/';

@@ -5,14 +5,16 @@ import {
   containersOf,
   containersWhere,
   distinct,
-  usesUserNamespace,
   isWindows,
   namesOf,
+  offendersText,
   plural,
   quoted,
-  offendersText,
+  usesUserNamespace,
+  type CheckedPod,
+  type Finding,
+  type PodCheck,
 } from './pod-check.ts';
-import type { CheckedPod, Finding, PodCheck } from './pod-check.ts';
 import { WINDOWS_EXEMPT_SINCE_MINOR, restrictedSeccomp } from './profile-checks.ts';
 
 const VOLUMES: readonly string[] = [

@@ -1,12 +1,12 @@
 // What the successful runs of a CronJob have backed up.
 import type { CronJob, Job } from '../../../../../core/api/generated/types.ts';
 import { namespaceOf } from '../../../../../core/api/meta/object.ts';
+import { shortClaimKey, storedClaimsOf } from '../../../../backup/plan/stored-claims.ts';
 import { kindAndNameOf } from '../../../../lint/plan/object-names.ts';
 import { timeOf } from '../../inventory.ts';
 import { isUnchangedSince } from '../edits.ts';
 import type { DoubtfulBackup } from '../source.ts';
 import { backupCallsOf, type BackupCall } from './calls.ts';
-import { shortClaimKey, storedClaimsOf } from '../../../../backup/plan/stored-claims.ts';
 
 export interface ScheduledBackupRun extends BackupCall {
   readonly cronJob: CronJob;

@@ -4,6 +4,8 @@ import type { Container, CronJob, Job, Pod } from '../../../../../core/api/gener
 import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../../../core/api/meta/object.ts';
 import { LOCAL_PROVISIONER } from '../../../../../core/api/storage/volume-disk.ts';
 import { append } from '../../../../../core/base/pure/lists.ts';
+import { EXCLUDE_ANNOTATION, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
+import { matchesAnyNamespace } from '../../../../backup/plan/namespace-patterns.ts';
 import { databaseOf } from '../../../../catalog/plan/catalog.ts';
 import { fieldOf } from '../../../../lint/plan/effect/fields.ts';
 import { kindAndNameOf } from '../../../../lint/plan/object-names.ts';
@@ -28,8 +30,6 @@ import {
   type BackupSubject,
 } from './subjects.ts';
 import { whyTargetIsUnsafe, targetVolumeOf, evidenceOfTargetVolume } from './targets.ts';
-import { EXCLUDE_ANNOTATION, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
-import { matchesAnyNamespace } from '../../../../backup/plan/namespace-patterns.ts';
 
 const CRON_JOBS = 'cronjobs.batch';
 const JOBS = 'jobs.batch';

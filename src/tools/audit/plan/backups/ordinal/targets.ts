@@ -1,6 +1,7 @@
 // Where a schedule writes its backups, and whether they would outlive the volume that they copy.
 import type { Volume as PodVolume } from '../../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../../core/api/meta/object.ts';
+import { isRestic } from '../../../../backup/plan/restic-names.ts';
 import { kindAndNameOf, listText } from '../../../../lint/plan/object-names.ts';
 import { nodeOf } from '../../../../owners/plan/deleters.ts';
 import { podSpecOf } from '../../content.ts';
@@ -9,7 +10,6 @@ import { dataSinceMsOf, CLAIM_USER_RESOURCES, type Volume } from '../../volume.t
 import type { DoubtfulBackup, BackupEvidence } from '../source.ts';
 import { handlesBackups, type BackupCall } from './calls.ts';
 import type { ScheduledBackupRun } from './runs.ts';
-import { isRestic } from '../../../../backup/plan/restic-names.ts';
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 /** The placeholder for a hostPath volume's node, if no pod shows which node it is. */

@@ -8,6 +8,7 @@ import {
   type KubernetesObject,
 } from '../../../../../core/api/meta/object.ts';
 import { fieldOf } from '../../../../lint/plan/effect/fields.ts';
+import { hasFilesOnOtherClaim } from '../../companions.ts';
 import { objectsOf, timeOf, type Inventory } from '../../inventory.ts';
 import { dataSinceMsOf, isBound, isTemporary, type Volume } from '../../volume.ts';
 import { toolNamespaceChecker, resourcesToLocateTool } from '../central-tool.ts';
@@ -23,7 +24,6 @@ import {
   type BackupEvidence,
 } from '../source.ts';
 import { hasHook, includesNamespace, selectsVolume, snapshotsSeparately } from './scope.ts';
-import { hasFilesOnOtherClaim } from '../../companions.ts';
 
 const BACKUPS = 'backups.velero.io';
 const COPIES = ['podvolumebackups.velero.io', 'datauploads.velero.io'];

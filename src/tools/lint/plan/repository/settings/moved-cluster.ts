@@ -3,9 +3,9 @@ import { kindAndNameOf, listText } from '../../object-names.ts';
 import type { RenderedApplicationPair } from '../pairs.ts';
 import { changesOf } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
-import { objectsWithData, type SettingCheck } from './setting-check.ts';
 import { declarationTitleOf } from '../tools.ts';
 import { containsPlaceholder } from '../unknown-values.ts';
+import { objectsWithData, type SettingCheck } from './setting-check.ts';
 
 export function movedClusterCheck(pairs: readonly RenderedApplicationPair[]): SettingCheck {
   // If the cluster is part of the `id`, a moved application appears as one removal and one

@@ -4,8 +4,8 @@ import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
 import { argoFateOnPrune } from '../../../../owners/plan/deployers.ts';
 import { prunesAutomatically } from '../../effect/argo-cd.ts';
 import { changesOf } from '../places.ts';
-import type { SettingCheck } from './setting-check.ts';
 import { declarationTitleOf } from '../tools.ts';
+import type { SettingCheck } from './setting-check.ts';
 
 const UNMARKED = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: {} };
 
