@@ -215,7 +215,9 @@ async function comeRightWithQuorum(cluster: Cluster): Promise<void> {
   const { world, scenario } = cluster;
   const { outage } = scenario;
   if (!(await regainsQuorum(cluster))) {
-    const { cluster: control } = await runFaults(withStatefulSet(scenario));
+    // OS-342 compares with a StatefulSet that starts too, and not with one that keeps running.
+    const stopsTwin = cluster.quorum!.holdEnds.size > 0;
+    const { cluster: control } = await runFaults({ ...withStatefulSet(scenario), stopsTwin });
     const doesBetter = await regainsQuorum(control);
     const { violation } = control.world;
     if (violation) world.fail(violation.invariant, `with a StatefulSet: ${violation.message}`);

@@ -3,6 +3,7 @@
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { findCondition } from '../../../src/core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../src/core/api/meta/object.ts';
+import { compareQuantities, parseQuantity } from '../../../src/core/api/meta/quantity.ts';
 import { parseTime } from '../../../src/core/base/pure/time.ts';
 import type { Snapshot } from '../../../src/index.ts';
 import { isReady, ordinalOf } from '../plan-rules.ts';
@@ -23,6 +24,11 @@ const mountedObject = (spec: Pod['spec']) => {
   const { configMap, secret } = spec?.volumes?.find(({ name }) => name === 'config') ?? {};
   return configMap?.name ?? secret?.secretName;
 };
+
+const cpuOf = (spec: Pod['spec']) =>
+  parseQuantity(spec?.containers[0]?.resources?.requests?.['cpu'] ?? 0);
+const asksForLessCpu = (wanted: Pod['spec'], present: Pod['spec']) =>
+  compareQuantities(cpuOf(wanted), cpuOf(present)) < 0;
 
 const statusesOf = ({ status }: Pod) => [
   ...(status?.initContainerStatuses ?? []),
@@ -70,12 +76,15 @@ export function heldBackCase(snapshot: Snapshot, pod: Pod): HeldBackCase | undef
 
   const wanted = set.spec?.template.spec;
   const isStuck = pod.status?.phase === 'Pending' && isAgo(pod.metadata.creationTimestamp, 30);
-  if (!pod.spec?.nodeName)
-    return isStuck && placementOf(pod.spec) !== placementOf(wanted) ? 'placement' : undefined;
+  const hasNode = Boolean(pod.spec?.nodeName);
+  if (!hasNode && placementOf(pod.spec) !== placementOf(wanted))
+    return isStuck ? 'placement' : undefined;
+  // The requests are the only other thing that the simulated users edit and the scheduler reads.
+  if (!hasNode && !asksForLessCpu(wanted, pod.spec)) return undefined;
   const hasMounted = updated.flatMap(startTimesOf).some((time) => isAgo(time, 40));
   const lacksVolume =
     statusesOf(pod).length === 0 && mountedObject(pod.spec) !== mountedObject(wanted);
-  if (isStuck && lacksVolume && hasMounted) return 'volume';
+  if (isStuck && hasNode && lacksVolume && hasMounted) return 'volume';
   const mayBeUndone =
     set.spec?.updateStrategy?.rollingUpdate?.onFailure === 'Undo' &&
     findCondition(set.status?.conditions, 'Progressing')?.reason !== 'ProgressDeadlineExceeded';

@@ -5,7 +5,7 @@ import type { Cluster } from '../cluster.ts';
 import { userEdits } from '../mistakes/story.ts';
 import { NAMESPACE } from '../random-set.ts';
 import type { Step } from '../scenario.ts';
-import { changeSpec, quorumEdits } from './story.ts';
+import { changeSpec, quorumEdits, stopMembers } from './story.ts';
 
 export const LATE_NODES = 'no-node-accepts-pods';
 
@@ -30,11 +30,13 @@ export async function lateNodes(cluster: Cluster, step: Step): Promise<void> {
   unfinished.add(cluster);
   try {
     for (const { name } of cluster.nodes) await setTaint(cluster, name, true);
-    if (isStopped) await changeSpec(cluster, { stopped: true });
+    let start = () => changeSpec(cluster, { stopped: false });
+    if (isStopped && scenario.stopsTwin) start = await stopMembers(cluster);
+    else if (isStopped) await changeSpec(cluster, { stopped: true });
     else await users.client.resource(pods).deleteCollection({ namespace: NAMESPACE });
     await users.pause(15_000);
     if (strength < 8) await edit?.(cluster, step);
-    if (isStopped) await changeSpec(cluster, { stopped: false });
+    if (isStopped) await start();
     await users.pause(waitMs);
   } finally {
     for (const { name } of cluster.nodes) {

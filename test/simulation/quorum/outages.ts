@@ -3,7 +3,6 @@
 import type { PodSpec } from '../../../src/core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../src/core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../src/core/api/meta/status-error.ts';
-import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
 import { nodes, pods } from '../../../src/core/api/resources.ts';
 import type { Random } from '../../../src/core/base/random.ts';
 import type { Cluster } from '../cluster.ts';
@@ -12,7 +11,7 @@ import { IMAGES, NAMESPACE } from '../random-set.ts';
 import type { Peers } from './containers.ts';
 import { setTaint } from './late-nodes.ts';
 import { spreadTemplate } from './random-quorum-set.ts';
-import { changeSpec } from './story.ts';
+import { changeSpec, stopMembers } from './story.ts';
 
 const PLACEMENT = ['selector', 'affinity', 'toleration'] as const;
 const VOLUMES = ['config-map', 'secret'] as const;
@@ -117,20 +116,6 @@ async function deletePods(cluster: Cluster, isDeleted: (image: string | undefine
   }
 }
 
-/** Returns what starts the set again. */
-async function stop(cluster: Cluster): Promise<() => Promise<void>> {
-  const { quorum, users } = cluster;
-  const { kind, spec }: AnySet = quorum!.set;
-  quorum!.keepsVoters = true;
-  if (kind === 'StatefulSet') {
-    await changeSpec(cluster, { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } });
-  }
-  await changeSpec(cluster, kind === 'StatefulSet' ? { replicas: 0 } : { stopped: true });
-  do await users.pause(2000);
-  while (podsOf(cluster).length > 0);
-  return () => changeSpec(cluster, { replicas: spec?.replicas, stopped: false });
-}
-
 async function strand(cluster: Cluster, position: number): Promise<void> {
   const ordinal = runningOrdinals(cluster.quorum!.set).at(-1 - position);
   const pod = podsOf(cluster).find((member) => nameOf(member) === `db-${ordinal}`);
@@ -146,7 +131,7 @@ export async function tellOutage(cluster: Cluster, outage: Outage): Promise<void
   containers.peers = outage.peers;
   if (passesAfterMs !== undefined) containers.defects.set(EDITED_IMAGE, 'crashes');
   if (stranded !== undefined) await strand(cluster, stranded);
-  const start = begins === 'start' ? await stop(cluster) : undefined;
+  const start = begins === 'start' ? await stopMembers(cluster) : undefined;
   // An image that stops working would also end the pods that run.
   const comesWithLoss = begins === 'lost' && !isOfPlacement(outage);
   if (!comesWithLoss) await setObstacle(cluster, outage, true);

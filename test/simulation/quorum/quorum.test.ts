@@ -162,6 +162,7 @@ test.each([
   ['a member that runs needs one below the partition for its quorum', 165],
   ['a member that runs needs a sound peer, because an earlier edit broke the third', 2027010503],
   ['the members that run need a removed one, which has yet to leave', 2027010518],
+  ['a start with a hanging image and a smaller request ends as in a StatefulSet', 2027011112],
 ])('OS-341: while no node accepts pods, %s', async (_title, seed) => {
   expect((await run(quorumScenario(seed))).violation).toBeUndefined();
 });

@@ -101,6 +101,20 @@ export const stopAndStart: Workload = async (cluster, { durationMs }) => {
   await changeSpec(cluster, { stopped: false });
 };
 
+/** Returns what starts the set again. */
+export async function stopMembers(cluster: Cluster): Promise<() => Promise<void>> {
+  const { history, quorum, users } = cluster;
+  const { kind, spec }: AnySet = quorum!.set;
+  quorum!.keepsVoters = true;
+  if (kind === 'StatefulSet') {
+    await changeSpec(cluster, { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } });
+  }
+  await changeSpec(cluster, kind === 'StatefulSet' ? { replicas: 0 } : { stopped: true });
+  do await users.pause(2000);
+  while (history.objects(pods).size > 0);
+  return () => changeSpec(cluster, { replicas: spec?.replicas, stopped: false });
+}
+
 export const quorumAccidents: Readonly<Record<string, Workload>> = {
   'container-restarts': onPod((pod, cluster, { durationMs }) =>
     databaseOf(cluster).containers.downUntilMs.set(
