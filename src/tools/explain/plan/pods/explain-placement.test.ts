@@ -207,8 +207,13 @@ describe('the volume of a pod', () => {
     ]);
   });
 
-  /** The volume is on node a, and the pod may run only on node b. */
-  function remedyWith({ mode = 'Immediate', isReady = true, key = 'kubernetes.io/hostname' }) {
+  /** The volume is on node a, and by default the pod may run only on node b. */
+  function stepWith({
+    mode = 'Immediate',
+    isReady = true,
+    key = 'kubernetes.io/hostname',
+    nodeSelector = { 'kubernetes.io/hostname': 'b' } as Record<string, string>,
+  }) {
     const matchExpressions = [{ key, operator: 'In', values: ['a'] }];
     const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
     const holder = buildNode('a', { labels: { zone: 'a' } });
@@ -223,16 +228,27 @@ describe('the volume of a pod', () => {
     };
     const storageClass = { metadata: { name: 'fast' }, volumeBindingMode: mode } as StorageClass;
     const [reason] = explain(
-      { volumes, nodeSelector: { 'kubernetes.io/hostname': 'b' } },
+      { volumes, nodeSelector },
       {
-        nodes: [{ ...holder, status: { ...holder.status, conditions } }, buildNode('b')],
+        nodes: [
+          buildNode('0'),
+          { ...holder, status: { ...holder.status, conditions } },
+          buildNode('b'),
+        ],
         claims: [claim],
         volumes: [volumeWith('pv', { storageClassName: 'fast', nodeAffinity })],
         storageClasses: [storageClass],
       },
     );
-    return reason?.opens[0]?.how;
+    return reason?.opens[0];
   }
+  const remedyWith = (options: Parameters<typeof stepWith>[0]) => stepWith(options)?.how;
+
+  it('decides which node is to get a missing label', () => {
+    expect(stepWith({ nodeSelector: { pool: 'new' } })?.commands).toEqual([
+      'kubectl label node a pool=new',
+    ]);
+  });
 
   it('on a healthy node is blamed on its class only if that binds immediately', () => {
     expect(remedyWith({})).toMatch(/run on a, .*StorageClass fast .*WaitForFirstConsumer/);

@@ -21,7 +21,7 @@ import {
 import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { type Command, plainKubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { unreachableVolumeRemedy } from './volume-reach.ts';
+import { accessesVolumesOf, unreachableVolumeRemedy } from './volume-reach.ts';
 
 export interface UnfitNodesReason {
   /** `2 lack cpu (4 wanted, at most 1500m free)`. */
@@ -60,6 +60,7 @@ export function explainUnfitNodes(
   for (const { node, reasons } of unfit) {
     for (const reason of reasons) groups.set(reason, [...(groups.get(reason) ?? []), node]);
   }
+  const isUsable = accessesVolumesOf(pod.pod, facts);
   return [...groups]
     .toSorted(([, left], [, right]) => right.length - left.length)
     .map(([reason, nodes]) =>
@@ -68,14 +69,15 @@ export function explainUnfitNodes(
             text: `${namesOf(nodes)} cannot access its volume, which is on another node`,
             remedy: unreachableVolumeRemedy(pod.pod, facts),
           }
-        : explainGroup(pod, reason, nodes),
+        : explainGroup(pod, reason, { nodes, usable: nodes.find(({ node }) => isUsable(node)) }),
     );
 }
 
+/** `usable` is one of the nodes that can access the pod's volumes. */
 function explainGroup(
   pod: SchedulerPodInfo,
   reason: string,
-  nodes: readonly SchedulerNodeInfo[],
+  { nodes, usable }: { nodes: readonly SchedulerNodeInfo[]; usable: SchedulerNodeInfo | undefined },
 ): UnfitNodesReason {
   const count = nodes.length;
   const names = namesOf(nodes);
@@ -97,7 +99,7 @@ function explainGroup(
           `${names} ${isOne ? 'lacks' : 'lack'} the labels that ` +
           `the pod requires${wishesOf(pod, nodes)}`,
         remedy: 'label a node, or relax the node selector or affinity',
-        ...labelCommand(pod, nodes),
+        ...labelCommand(pod, usable),
       };
     case ANTI_AFFINITY_MISMATCH:
     case EXISTING_ANTI_AFFINITY:
@@ -153,7 +155,7 @@ function missingLabels({ pod }: SchedulerPodInfo, { node }: SchedulerNodeInfo): 
 /** Suggests labelling a node, for node selectors and for affinities that labels can satisfy. */
 function labelCommand(
   pod: SchedulerPodInfo,
-  [first]: readonly SchedulerNodeInfo[],
+  first: SchedulerNodeInfo | undefined,
 ): { command?: Command } {
   if (!first) return {};
   const missing = missingLabels(pod, first);

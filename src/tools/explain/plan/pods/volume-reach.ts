@@ -11,14 +11,25 @@ import { truncatedListText } from '../reason.ts';
 
 const isReady = ({ status }: Node) => findCondition(status?.conditions, 'Ready')?.status === 'True';
 
-export function unreachableVolumeRemedy(pod: Pod, facts: ClusterFacts): string {
-  const { nodes = [], claims, volumes, storageClasses } = facts;
-  const pinned = claimNames(pod).flatMap((name) => {
+/** The pod's volumes that only some nodes can access, each with those nodes. */
+function pinnedVolumes(pod: Pod, { nodes = [], claims, volumes }: ClusterFacts) {
+  return claimNames(pod).flatMap((name) => {
     const volume = findNamed(volumes, findNamed(claims, name)?.spec?.volumeName ?? '');
     const required = volume?.spec?.nodeAffinity?.required;
     if (!volume || !required) return [];
     return { volume, holders: nodes.filter((node) => matchesNodeSelector(required, node)) };
   });
+}
+
+export function accessesVolumesOf(pod: Pod, facts: ClusterFacts): (node: Node) => boolean {
+  const pinned = pinnedVolumes(pod, facts);
+  return (node) =>
+    pinned.every(({ holders }) => holders.some((holder) => nameOf(holder) === nameOf(node)));
+}
+
+export function unreachableVolumeRemedy(pod: Pod, facts: ClusterFacts): string {
+  const { nodes = [], storageClasses } = facts;
+  const pinned = pinnedVolumes(pod, facts);
   const down = pinned.find(({ holders }) => holders.length > 0 && !holders.some(isReady));
   if (down) {
     const remedy = `make ${namesOf(down.holders)} ready, where the volume is`;
@@ -27,9 +38,7 @@ export function unreachableVolumeRemedy(pod: Pod, facts: ClusterFacts): string {
       ? `${remedy}; if that node is permanently gone, delete the Node, and then restore or replace the member`
       : `${remedy}, or add a node in its zone`;
   }
-  const usable = nodes.filter(
-    (node) => isReady(node) && pinned.every(({ holders }) => holders.includes(node)),
-  );
+  const usable = nodes.filter(isReady).filter(accessesVolumesOf(pod, facts));
   const remedy =
     pinned.length > 0 && usable.length > 0
       ? `let the pod run on ${namesOf(usable)}, where its volume is`
