@@ -3,6 +3,7 @@
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { pods } from '../../../src/core/api/resources.ts';
 import { parseTime } from '../../../src/core/base/pure/time.ts';
+import { ordinalOf } from '../../../src/statefulset/controller/plan/identity.ts';
 import { explainHold } from '../../../src/tools/explain/plan/sets/explain-hold.ts';
 import type { Cluster } from '../cluster.ts';
 import { runCommand, snapshotIn } from '../mistakes/finish-rotation.ts';
@@ -26,19 +27,23 @@ export async function catchesUp(cluster: Cluster, outage: Outage): Promise<boole
     await world.run(world.elapsedMs + waitsMs, hasQuorum);
   }
   if (hasQuorum()) return true;
-  if (!isException(cluster)) return false;
+  if (!isException(cluster, outage)) return false;
   const steps = explainHold(snapshotIn(cluster)).flatMap(({ opens }) => opens);
   for (const command of steps.flatMap(({ commands }) => commands))
     await runCommand(cluster, command);
   return regainsQuorum(cluster);
 }
 
-function isException({ quorum, history }: Cluster): boolean {
+function isException({ quorum, history }: Cluster, { begins }: Outage): boolean {
   const { set, containers } = quorum!;
   if (set.status?.failedRevision !== undefined) return true;
   const isOlderThanEdit = ({ metadata }: Pod) =>
     parseTime(metadata.creationTimestamp)! < containers.editedAtMs - 1000;
+  // A StatefulSet that is edited without replicas forgets its old template (SS-481).
+  const partition = set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+  const isBelowPartition = (pod: Pod) =>
+    begins === 'start' && ordinalOf(pod) < (set.spec?.ordinals?.start ?? 0) + partition;
   return [...history.objects(pods).values()]
     .filter((pod) => pod.spec?.containers[0]?.image === IMAGES[0] && !isReady(pod))
-    .some((pod) => isOlderThanEdit(pod) || containers.keepsRunning(pod));
+    .some((pod) => isOlderThanEdit(pod) || containers.keepsRunning(pod) || isBelowPartition(pod));
 }

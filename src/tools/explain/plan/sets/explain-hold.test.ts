@@ -88,6 +88,32 @@ it('OS-342: the steps end the hold of pods that an earlier version has created',
   await expectStepsToWork(kubelet);
 });
 
+it('OS-342: pods that only lack nodes are told to get nodes, and not a faulty edit', async () => {
+  const kubelet = await beginStory(kit, FAULTY_EDITS['a start with late nodes and a crash']);
+  for (const second of [100, 350]) {
+    await kubelet.runUntil(second);
+    expect(hold()?.message).toMatch(/because there is no node for web-0, web-1/);
+    expect(hold()?.opens[0]).toEqual({
+      how: expect.stringMatching(/^provide nodes/),
+      commands: [],
+    });
+  }
+  await kubelet.runUntil(450);
+  expect([kubelet.serves, hold()]).toEqual([true, undefined]);
+});
+
+it('OS-342: the steps lower a partition that keeps the set without its quorum', async () => {
+  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 1 } } as const;
+  const story = NEEDED_EDITS['the new pool has no node for web-2'];
+  const kubelet = await beginStory(kit, { ...story, begins: 'start', spec: { updateStrategy } });
+  await kubelet.runUntil(300);
+  expect(hold()?.message).toMatch(/from web-0, because of its partition; that will not end/);
+  await followSteps(kubelet);
+  await kubelet.remove('web-0');
+  await kubelet.runUntil(kubelet.seconds + 20);
+  expect([kubelet.serves, hold()]).toEqual([true, undefined]);
+});
+
 it('OS-320: the extra member of an update counts as the one that tries the edit', async () => {
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } } as const;
   const story = NEEDED_EDITS['the old image hangs, and web-2 has no node'];
@@ -122,6 +148,13 @@ it.each([
   await kubelet.runUntil(700, () => kubelet.serves);
   expect(kit.clock.now() - endMs).toBeGreaterThanOrEqual(0);
   expect(kit.clock.now() - endMs).toBeLessThan(8000);
+});
+
+it('OS-342: a hold for a dropped volume is told from its first seconds', async () => {
+  const story = NEEDED_EDITS['the ConfigMap is pruned, and members exit without a peer'];
+  const kubelet = await beginStory(kit, { ...story, begins: 'lost', defect: () => 'hangs' });
+  await kubelet.runUntil(kubelet.seconds + 5);
+  expect(hold()?.message).toMatch(/from web-0, web-1 until/);
 });
 
 it('OS-342: a stuck rollout that leaves the quorum is no such hold', async () => {

@@ -3,14 +3,18 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
+import { isStopped, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { findMembers } from '../../../../statefulset/controller/plan/find-members.ts';
 import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { plan, runningSnapshot } from '../../../../statefulset/controller/plan/plan.ts';
 import type { DownMembers } from '../../../../statefulset/controller/plan/rollout/down-members.ts';
 import { isOnLostNode } from '../../../../statefulset/controller/plan/rollout/failed-revision.ts';
-import { progressDeadlineSeconds } from '../../../../statefulset/controller/plan/rollout/pending-pods.ts';
+import {
+  progressDeadlineSeconds,
+  waitsForNode,
+} from '../../../../statefulset/controller/plan/rollout/pending-pods.ts';
+import { mayFitOtherNodes } from '../../../../statefulset/controller/plan/rollout/placement.ts';
 import {
   brokenFromMs,
   hasRestarted,
@@ -19,7 +23,10 @@ import {
   pastPendingFromMs,
   runningSteadilyFromMs,
 } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
-import { isInUpdateRange } from '../../../../statefulset/controller/plan/rollout/reach.ts';
+import {
+  isBelowPartition,
+  isInUpdateRange,
+} from '../../../../statefulset/controller/plan/rollout/reach.ts';
 import {
   isSteadilyReady,
   lacksQuorum,
@@ -32,6 +39,9 @@ import { explainRepelled } from './repelling-pods.ts';
 /** Each look into the future plans the whole set, so only so many moments are tried. */
 const MOMENTS_MAX = 24;
 
+const CHECK_FIRST =
+  'Check it first: with a faulty one, they stay down even when their present trouble ends';
+
 interface Ending {
   /** Continues a sentence, so it begins with a space or a punctuation mark. */
   readonly text: string;
@@ -40,25 +50,39 @@ interface Ending {
 }
 
 export function explainHold(snapshot: Snapshot): Reason[] {
-  const { set, pods, revisions, nowMs } = snapshot;
+  const { set, revisions, nowMs } = snapshot;
   if (set.kind !== 'OrdinalSet' || isStopped(set) || isTerminating(set)) return [];
   const running = runningSnapshot(snapshot);
   const { members, downMembers } = findMembers(running);
   if (!lacksQuorum(running, members)) return [];
   const { stop, failedRevision } = set.status ?? {};
   const wanted = failedRevision ?? nameOf(revisions.update);
-  const isHeld = (pod: Pod) =>
+  const isDownAndOld = (pod: Pod) =>
     revisionOf(pod) !== wanted &&
-    isInUpdateRange(set, ordinalOf(pod)) &&
     !isTerminating(pod) &&
     !isSteadilyReady(pod, nowMs) &&
     !isOnLostNode(pod);
-  const held = members.flatMap(({ pod }) => (pod && isHeld(pod) ? pod : []));
-  if (!held.some((pod) => isBroken(pod, nowMs) || isFlapping(pod, nowMs))) return [];
+  const isStuck = (pod: Pod) =>
+    isBroken(pod, nowMs) ||
+    isFlapping(pod, nowMs) ||
+    downMembers?.holdEnds.get(ordinalOf(pod))?.reason === 'VolumeDropped';
+  const old = members.flatMap(({ pod }) => (pod && isDownAndOld(pod) ? pod : []));
   const isEnding = !stop && failedRevision === undefined && downMembers?.toUpdate.size;
   if (isEnding) return [];
 
-  const { text, atMs } = endingOf(snapshot, downMembers);
+  const held = old.filter((pod) => isInUpdateRange(set, ordinalOf(pod)));
+  if (held.some(isStuck)) return [holdReason(snapshot, held, endingOf(snapshot, downMembers))];
+  const below = old.filter((pod) => !set.spec?.paused && isBelowPartition(set, ordinalOf(pod)));
+  const text = ', because of its partition; that will not end by itself';
+  return below.some(isStuck) ? [holdReason(snapshot, below, { text })] : [];
+}
+
+function holdReason(snapshot: Snapshot, held: readonly Pod[], { text, atMs }: Ending): Reason {
+  const { set, pods } = snapshot;
+  const lacksOnlyNodes =
+    set.status?.failedRevision === undefined &&
+    held.every((pod) => waitsForNode(pod) && !mayFitOtherNodes(snapshot, pod));
+  if (lacksOnlyNodes) return lackOfNodes(set, held);
   const names = truncatedListText(held.map(nameOf));
   const repelled = pods.find((pod) => explainRepelled(pod, snapshot));
   const reason = makeReason('HeldWithoutQuorum', {
@@ -69,10 +93,22 @@ export function explainHold(snapshot: Snapshot): Reason[] {
     opensAt: atMs === undefined ? undefined : formatTime(atMs),
     byItself: atMs !== undefined,
   });
-  if (repelled || !mayForceRollout(set)) return [reason];
-  const introduction =
-    'if these pods need the new template, give it to them now. Check it first: with a faulty one, they stay down even when their present trouble ends';
-  return [{ ...reason, opens: updateNowSteps(set, held, introduction) }];
+  if (repelled || !mayForceRollout(set)) return reason;
+  const introduction = `if these pods need the new template, give it to them now. ${CHECK_FIRST}`;
+  return { ...reason, opens: updateNowSteps(set, held, introduction) };
+}
+
+/** The hold is not what keeps these pods down, and it protects them from a faulty edit. */
+function lackOfNodes(set: AnySet, held: readonly Pod[]): Reason {
+  const names = truncatedListText(held.map(nameOf));
+  const reason = makeReason('HeldWithoutQuorum', {
+    message: `the set lacks its quorum, because there is no node for ${names}, and the new template changes nothing that the scheduler reads`,
+    opens: 'provide nodes for these pods, which keep their old template',
+    byItself: false,
+  });
+  if (!mayForceRollout(set)) return reason;
+  const introduction = `only if a webhook places the pods of the new template on other nodes, give it to them now. ${CHECK_FIRST}`;
+  return { ...reason, opens: [...reason.opens, ...updateNowSteps(set, held, introduction)] };
 }
 
 function endingOf(snapshot: Snapshot, downMembers: DownMembers | undefined): Ending {

@@ -2,12 +2,14 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { ordinalStart } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { isOrdered } from '../../../../statefulset/controller/plan/ordinals.ts';
 import {
   isBroken,
   runningSteadilyFromMs,
 } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
+import { isBelowPartition } from '../../../../statefulset/controller/plan/rollout/reach.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { kubectl, objectArguments, patchCommand, plainKubectl, type Command } from '../command.ts';
 import type { Step } from '../reason.ts';
@@ -26,9 +28,21 @@ function manualUpdates(set: AnySet): Command {
   return patchCommand(set, { spec: { updateStrategy, ...policyOf(set, 'Parallel') } });
 }
 
-function restoredStrategy(set: AnySet): Command {
-  const { updateStrategy } = set.spec ?? {};
+function restoredStrategy(set: AnySet, updateStrategy = set.spec?.updateStrategy): Command {
   return patchCommand(set, { spec: { updateStrategy, ...policyOf(set, 'OrderedReady') } });
+}
+
+/** Below the partition, a lost pod would get the old template again (SS-421). */
+function restoringStep(set: AnySet, updated: readonly Pod[]): Step {
+  const lowest = Math.min(...updated.map(ordinalOf));
+  if (!isBelowPartition(set, lowest))
+    return { how: 'then restore the strategy:', commands: [restoredStrategy(set)] };
+  const strategy = set.spec?.updateStrategy;
+  const rollingUpdate = { ...strategy?.rollingUpdate, partition: lowest - ordinalStart(set) };
+  return {
+    how: 'then restore the strategy, with a partition that includes these pods in the update:',
+    commands: [restoredStrategy(set, { ...strategy, rollingUpdate })],
+  };
 }
 
 /** An operator would restore its strategy. */
@@ -52,11 +66,12 @@ export function updateNowSteps(set: AnySet, old: readonly Pod[], introduction: s
       commands: [
         manualUpdates(set),
         kubectl('wait', set, isAccepted, '--timeout=5m'),
-        plainKubectl('delete', 'pod', ...names, ...inNamespace),
+        // kubectl can miss a deletion if the pod returns at once, and would then wait for days.
+        plainKubectl('delete', 'pod', ...names, ...inNamespace, '--timeout=5m'),
         plainKubectl('wait', 'pod', ...names, ...inNamespace, '--for=create', '--timeout=5m'),
       ],
     },
-    { how: 'then restore the strategy:', commands: [restoredStrategy(set)] },
+    restoringStep(set, old),
   ];
 }
 
