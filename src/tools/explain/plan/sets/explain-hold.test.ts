@@ -102,17 +102,23 @@ it('OS-342: pods that only lack nodes are told to get nodes, and not a faulty ed
   expect([kubelet.serves, hold()]).toEqual([true, undefined]);
 });
 
-it('OS-342: the steps lower a partition that keeps the set without its quorum', async () => {
-  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 1 } } as const;
-  const story = NEEDED_EDITS['the new pool has no node for web-2'];
-  const kubelet = await beginStory(kit, { ...story, begins: 'start', spec: { updateStrategy } });
-  await kubelet.runUntil(300);
-  expect(hold()?.message).toMatch(/from web-0, because of its partition; that will not end/);
-  await followSteps(kubelet);
-  await kubelet.remove('web-0');
-  await kubelet.runUntil(kubelet.seconds + 20);
-  expect([kubelet.serves, hold()]).toEqual([true, undefined]);
-});
+it.each([10, 50, 300])(
+  'OS-342: at second %d, the steps lower a partition that keeps the set without its quorum',
+  async (second) => {
+    const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 1 } } as const;
+    const story = NEEDED_EDITS['the new pool has no node for web-2'];
+    const kubelet = await beginStory(kit, { ...story, begins: 'start', spec: { updateStrategy } });
+    await kubelet.runUntil(second);
+    expect(hold()).toMatchObject({
+      message: expect.stringMatching(/from web-0, because of its partition; that will not end/),
+      byItself: false,
+    });
+    await followSteps(kubelet);
+    await kubelet.remove('web-0');
+    await kubelet.runUntil(kubelet.seconds + 20);
+    expect([kubelet.serves, hold()]).toEqual([true, undefined]);
+  },
+);
 
 it('OS-320: the extra member of an update counts as the one that tries the edit', async () => {
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } } as const;

@@ -43,7 +43,7 @@ const CHECK_FIRST =
   'Check it first: with a faulty one, they stay down even when their present trouble ends';
 
 interface Ending {
-  /** Continues a sentence, so it begins with a space or a punctuation mark. */
+  /** Continues a sentence. */
   readonly text: string;
   /** Absent if the hold does not end by itself. */
   readonly atMs?: number;
@@ -71,11 +71,24 @@ export function explainHold(snapshot: Snapshot): Reason[] {
   if (isEnding) return [];
 
   const held = old.filter((pod) => isInUpdateRange(set, ordinalOf(pod)));
-  if (held.some(isStuck)) return [holdReason(snapshot, held, endingOf(snapshot, downMembers))];
   const below = old.filter((pod) => !set.spec?.paused && isBelowPartition(set, ordinalOf(pod)));
-  const text = ', because of its partition; that will not end by itself';
-  return below.some(isStuck) ? [holdReason(snapshot, below, { text })] : [];
+  const clauses: Ending[] = [];
+  if (held.some(isStuck)) {
+    const ending = endingOf(snapshot, downMembers);
+    clauses.push({ ...ending, text: `from ${namesOf(held)}${ending.text}` });
+  }
+  if (below.some(isStuck)) {
+    const text = `from ${namesOf(below)}, because of its partition; that will not end by itself`;
+    clauses.push({ text });
+  }
+  if (clauses.length === 0) return [];
+  // The quorum may need a member below the partition, so the steps include it from the beginning.
+  const pods = [below, held].flatMap((group) => (group.some(isStuck) ? group : []));
+  const text = clauses.map((clause) => clause.text).join('. It also keeps it ');
+  return [holdReason(snapshot, pods, { ...clauses.at(-1), text })];
 }
+
+const namesOf = (pods: readonly Pod[]) => truncatedListText(pods.map(nameOf));
 
 function holdReason(snapshot: Snapshot, held: readonly Pod[], { text, atMs }: Ending): Reason {
   const { set, pods } = snapshot;
@@ -83,10 +96,9 @@ function holdReason(snapshot: Snapshot, held: readonly Pod[], { text, atMs }: En
     set.status?.failedRevision === undefined &&
     held.every((pod) => waitsForNode(pod) && !mayFitOtherNodes(snapshot, pod));
   if (lacksOnlyNodes) return lackOfNodes(set, held);
-  const names = truncatedListText(held.map(nameOf));
   const repelled = pods.find((pod) => explainRepelled(pod, snapshot));
   const reason = makeReason('HeldWithoutQuorum', {
-    message: `the set lacks its quorum, and keeps the new template from ${names}${text}`,
+    message: `the set lacks its quorum, and keeps the new template ${text}`,
     opens: repelled
       ? `see the steps for ${nameOf(repelled)}`
       : "remove the cause that keeps these pods down, because the set's operator would revert the steps that update them now",
@@ -100,9 +112,8 @@ function holdReason(snapshot: Snapshot, held: readonly Pod[], { text, atMs }: En
 
 /** The hold is not what keeps these pods down, and it protects them from a faulty edit. */
 function lackOfNodes(set: AnySet, held: readonly Pod[]): Reason {
-  const names = truncatedListText(held.map(nameOf));
   const reason = makeReason('HeldWithoutQuorum', {
-    message: `the set lacks its quorum, because there is no node for ${names}, and the new template changes nothing that the scheduler reads`,
+    message: `the set lacks its quorum, because there is no node for ${namesOf(held)}, and the new template changes nothing that the scheduler reads`,
     opens: 'provide nodes for these pods, which keep their old template',
     byItself: false,
   });
