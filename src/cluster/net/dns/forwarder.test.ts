@@ -113,7 +113,10 @@ describe('names outside the cluster', () => {
     const { client, state } = await startServer([home]);
     expect(await client.resolve4('web.test')).toEqual(['192.0.2.1']);
     state.resolvers = [work];
-    expect(await client.resolve4('web.test')).toEqual(['192.0.2.2']);
+    // On Node.js 20.19, the first client would answer from its own cache.
+    const other = new Client();
+    other.setServers(client.getServers());
+    expect(await other.resolve4('web.test')).toEqual(['192.0.2.2']);
   });
 
   test('the next resolver is asked only if the previous one gives no answer', async () => {
