@@ -102,6 +102,17 @@ it('OS-342: pods that only lack nodes are told to get nodes, and not a faulty ed
   expect([kubelet.serves, hold()]).toEqual([true, undefined]);
 });
 
+it('OS-342: the steps end a hold if only a webhook gives the new template nodes', async () => {
+  const story = NEEDED_EDITS['a new pool, and an init container waits for a peer'];
+  const kubelet = await beginStory(kit, { ...story, edit: {} });
+  await kubelet.runUntil(500);
+  expect([kubelet.serves, hold()?.opens[1]?.how]).toEqual([
+    false,
+    expect.stringMatching(/^only if a webhook/),
+  ]);
+  await expectStepsToWork(kubelet);
+});
+
 it.each([10, 50, 300])(
   'OS-342: at second %d, the steps lower a partition that keeps the set without its quorum',
   async (second) => {
