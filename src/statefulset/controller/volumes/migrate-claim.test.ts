@@ -8,6 +8,7 @@ import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
 import { persistentVolumeClaims, persistentVolumes, pods } from '../../../core/api/resources.ts';
 import type { TransportRequest } from '../../../core/client/transport.ts';
 import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
+import { PERMISSIONS } from '../../../operator/install/permissions.ts';
 import { OLD_VOLUME_ANNOTATION } from '../plan/claims.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
@@ -361,6 +362,17 @@ describe('OS-407: a migration that is cancelled while its new PVC is unbound', (
     await turns(cluster, 20);
     expect([next(), cluster.written]).toEqual([undefined, 'xx']);
     expect((await volumes.get(metadata)).spec?.persistentVolumeReclaimPolicy).toBe('Retain');
+  });
+
+  it('deletes that PVC with the permissions that the installed role has for volumes', async () => {
+    const cluster = await begin();
+    const mayList = PERMISSIONS.ordinalset.some(
+      ({ resource, verbs }) => resource === 'persistentvolumes' && verbs.includes('list'),
+    );
+    if (!mayList) kit.refuse(/^GET .*persistentvolumes$/, () => statusError('Forbidden', 'no'));
+    await useClass('slow');
+    await turns(cluster);
+    expect([next(), await failures()]).toEqual([undefined, []]);
   });
 
   it('keeps the PVC and says why if volumes cannot be listed, and the member runs', async () => {
