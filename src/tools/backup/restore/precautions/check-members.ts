@@ -11,7 +11,7 @@ import {
   type CopiedSet,
   type JoinRisk,
 } from '../../members/copy-risks.ts';
-import { mayReachCluster } from '../../members/may-reach-cluster.ts';
+import { mayReachCluster, withAssumption } from '../../members/may-reach-cluster.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { isolatedCopyCommand } from '../restore-command.ts';
@@ -66,7 +66,8 @@ async function reachableRisks(sets: readonly CopiedSet[], { cluster, decision }:
   for (const copied of sets) {
     const risk = joinRiskOf(copied);
     const place = { origin: decision.origin, namespace: namespaceOf(copied.original.set) };
-    if (risk && (await mayReachCluster(cluster.client, place))) risks.push(risk);
+    const reach = risk && (await mayReachCluster(cluster.client, place));
+    if (risk && reach) risks.push({ ...risk, reason: withAssumption(risk.reason, reach) });
   }
   return risks;
 }
