@@ -8,6 +8,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { poll } from '../../../core/client/poll.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
+import type { StopObjection } from '../../stops/plan/stop-facts.ts';
 import { reasonsAgainstStop, type StopReason } from '../../stops/plan/stop-reasons.ts';
 import { readNextPodFacts } from '../../stops/read-next-pod.ts';
 import type { ClaimUser } from '../objects/claim-users.ts';
@@ -56,9 +57,9 @@ export async function obstacleToStop(
   return (await poll(ask, (reason) => !reason?.isTransient, waiting)).last;
 }
 
-/** Thrown for a pod that changes its files, and could not start again after a copy. */
+/** Thrown for a pod that changes its files, and may not stop or could not start again. */
 export class CannotRestart extends OrdinalError {
-  constructor({ message, action }: StopReason) {
+  constructor({ message, action }: StopObjection) {
     super('ORD_BACKUP_STOP', `${message}; its volumes cannot be copied while it writes`, {
       action: `${action}, or use snapshots`,
     });

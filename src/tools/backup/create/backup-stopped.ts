@@ -28,7 +28,7 @@ import {
 } from './plan-copies.ts';
 import { refuseUnstoppable } from './plan-stop.ts';
 import { stoppableDeployments } from './stop-deployment.ts';
-import { stoppableMember, awaitOtherMembers } from './stop-member.ts';
+import { stoppableMember, awaitOtherMembers, obstacleInOtherClusters } from './stop-member.ts';
 import { discardVolumes } from './write-volumes.ts';
 
 /**
@@ -201,7 +201,8 @@ async function copyMember(
   const first = await current();
   if (first.member.pod && (await wouldLoseDatabase(first.member.pod, databases)))
     return await copyWhileInUse(cluster, first, work);
-  const stranding = await obstacleToStop(cluster, first, work);
+  const stranding =
+    (await obstacleInOtherClusters(cluster, first)) ?? (await obstacleToStop(cluster, first, work));
   const unready = stranding ? [] : await awaitOtherMembers(cluster, await current(), work);
   if (stranding || unready.length > 0) {
     const obstacle =

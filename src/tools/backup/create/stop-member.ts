@@ -10,7 +10,11 @@ import {
   isTooManyRequests,
   type StatusError,
 } from '../../../core/api/meta/status-error.ts';
-import { type AnySet, HANDED_OVER_ANNOTATION } from '../../../core/api/ordinal/any-set.ts';
+import {
+  type AnySet,
+  HANDED_OVER_ANNOTATION,
+  isDividedSet,
+} from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
@@ -23,7 +27,8 @@ import { timeoutOf, type OperationContext } from '../../../core/volume-copy/oper
 import { POD_NAME_LABEL, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING_LABEL } from '../../../core/volume-copy/plan/placement.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { othersOf, UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
+import { membersElsewhere, othersOf, UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
+import type { StopObjection } from '../../stops/plan/stop-facts.ts';
 import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
@@ -145,6 +150,19 @@ export function stoppableMember(
       await pollUntilDefined(isBack, { ...waiting, signal, what });
     },
   };
+}
+
+/** Why no wait would let the member of a set in several clusters stop. */
+export async function obstacleInOtherClusters(
+  { client }: OpenCluster,
+  { set, member: { pod }, leadership }: Stopping,
+): Promise<StopObjection | undefined> {
+  if (!pod || !isDividedSet(set)) return undefined;
+  const { items } = await client
+    .resource(podDisruptionBudgets)
+    .list({ namespace: namespaceOf(set) });
+  const isLeader = leadership.leaders.includes(nameOf(pod));
+  return membersElsewhere({ set, pod, isLeader, budgets: items });
 }
 
 /**

@@ -56,6 +56,27 @@ describe('stopping db-0', () => {
     ]);
   });
 
+  it('never counts members in other clusters, and says so', () => {
+    const obstacleWith = (spec: object, [here, there]: readonly string[]) => {
+      const clusters = [
+        { context: 'a', ordinals: here },
+        { context: 'b', ordinals: there },
+      ];
+      const status = { cluster: 'a', division: { home: 'a', clusters } };
+      const set = { ...setWith({ replicas: 5, podManagementPolicy: 'Parallel', ...spec }), status };
+      const pods = [0, 1, 2, 3].map((ordinal) => podOf(ordinal, true));
+      return obstacleOf({ set: set as unknown as AnySet, pod: pods[1]!, pods });
+    };
+    const majority = { minAvailable: 'Majority' };
+    expect(obstacleWith(majority, ['0-3', '4'])).toBeUndefined();
+    expect(obstacleWith(majority, ['0-2', '3-4'])).toMatch(
+      /needs 3 other ready members, and this cluster has 2\. The members in other clusters \(db-3, db-4\) do not count/,
+    );
+    expect(obstacleWith({}, ['0-3', '4'])).toContain('needs all other members to be ready');
+    const ordered = { ...majority, podManagementPolicy: 'OrderedReady' };
+    expect(obstacleWith(ordered, ['1-4', '0'])).toContain('all lower ordinals');
+  });
+
   it('needs a ready member to take over if it leads', () => {
     const leader = { selector: { matchLabels: { role: 'primary' } } };
     expect(obstacle({ leader }, [true])).toBeUndefined();

@@ -3,9 +3,11 @@ import type { Deployment, Pod, PodDisruptionBudget } from '../../../core/api/gen
 import { matches } from '../../../core/api/meta/labels.ts';
 import { isControlledBy, nameOf } from '../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf, podNameOf, runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { clusterByOrdinal } from '../../../statefulset/controller/plan/divided/division.ts';
 import type { StopObjection, StopCheck, StopFacts } from './stop-facts.ts';
 
 export function selectsPod({ spec }: Deployment | PodDisruptionBudget, { metadata }: Pod): boolean {
@@ -13,15 +15,79 @@ export function selectsPod({ spec }: Deployment | PodDisruptionBudget, { metadat
   return selector !== undefined && matches(selector, metadata.labels);
 }
 
-/** The other members that should run, and those of them that are not ready. */
+/** The names of the members that should run, without those of a set in other clusters. */
+export function localMembersOf(set: AnySet): string[] {
+  const { cluster, division } = set.status ?? {};
+  const clusters = division && clusterByOrdinal(division);
+  return runningOrdinalsOf(set)
+    .filter((ordinal) => (clusters?.get(ordinal) ?? cluster) === cluster)
+    .map((ordinal) => podNameOf(set, ordinal));
+}
+
+/** The other members that should run: those in other clusters, and the unready ones in this. */
 export function othersOf({ set, pod, pods = [] }: StopFacts) {
   const all = set ? runningOrdinalsOf(set).map((ordinal) => podNameOf(set, ordinal)) : [];
+  const local = new Set(set && localMembersOf(set));
   const others = all.filter((name) => name !== nameOf(pod));
+  const here = others.filter((name) => local.has(name));
   const ready = new Set(pods.filter(isUp).map(nameOf));
-  const unready = others.filter((name) => !ready.has(name));
-  const unreadyBefore = unready.filter((name) => all.indexOf(name) < all.indexOf(nameOf(pod)));
-  return { unready, unreadyBefore, readyCount: others.length - unready.length };
+  const unready = here.filter((name) => !ready.has(name));
+  // An `OrderedReady` set would not recreate the pod while a member with a lower ordinal is
+  // unready.
+  const isAwaited = (name: string) =>
+    set?.spec?.podManagementPolicy !== 'Parallel' && all.indexOf(name) < all.indexOf(nameOf(pod));
+  return {
+    unready,
+    elsewhere: others.filter((name) => !local.has(name)),
+    isAwaited,
+    localCount: here.length,
+    readyCount: here.length - unready.length,
+  };
 }
+
+/**
+ * A set with neither `minAvailable` nor a PodDisruptionBudget may have only one member down at a
+ * time, as in a rolling update.
+ */
+const hasRule = (set: AnySet, { pod, budgets = [] }: StopFacts) =>
+  set.spec?.minAvailable !== undefined ||
+  budgets.some((budget) => !isControlledBy(budget, set) && selectsPod(budget, pod));
+
+const neededBy = (set: AnySet) => quorumSize(set.spec?.minAvailable, ordinalsOf(set).length);
+
+/**
+ * Why the member may not stop even if all members in this cluster are ready. Those in other
+ * clusters never count, because commands in two clusters could then stop two members at once.
+ */
+export const membersElsewhere: StopCheck = (facts) => {
+  const { set, pod, isLeader } = facts;
+  const { elsewhere, isAwaited, localCount } = othersOf(facts);
+  if (!set || elsewhere.length === 0) return undefined;
+  const because = (reason: string, action: string): StopObjection => ({
+    message: `${nameOf(pod)} cannot be stopped, because ${reason}. The members in other clusters (${elsewhere.join(', ')}) do not count, since a backup there could stop one at the same time`,
+    action,
+  });
+  if (elsewhere.some(isAwaited))
+    return because(
+      'an OrderedReady set recreates it only while all lower ordinals are ready',
+      'set podManagementPolicy to Parallel',
+    );
+  if (!isUp(pod)) return undefined;
+  const needed = neededBy(set);
+  const action = 'back up in a cluster that has enough members';
+  if (localCount < needed)
+    return because(
+      `minAvailable needs ${needed} other ready members, and this cluster has ${localCount}`,
+      action,
+    );
+  if (isLeader && localCount === 0)
+    return because('it is the leader, and this cluster has no member to take over', action);
+  if (hasRule(set, facts)) return undefined;
+  return because(
+    'a set without minAvailable or a PodDisruptionBudget needs all other members to be ready',
+    'set minAvailable to what the application needs',
+  );
+};
 
 const awaiting = (names: readonly string[]): StopObjection => ({
   message: `${names.join(', ')} must be ready first`,
@@ -38,29 +104,22 @@ const awaiting = (names: readonly string[]): StopObjection => ({
  * survives with two members down.
  */
 export const otherMembers: StopCheck = (facts) => {
-  const { set, pod, isLeader, budgets = [] } = facts;
+  const { set, pod, isLeader } = facts;
   if (!set) return undefined;
-  const { unready, unreadyBefore, readyCount } = othersOf(facts);
-  // An `OrderedReady` set would not recreate the pod while a member with a lower ordinal is
-  // unready.
-  if (unreadyBefore.length > 0 && set.spec?.podManagementPolicy !== 'Parallel')
-    return awaiting(unreadyBefore);
+  const lasting = membersElsewhere(facts);
+  if (lasting) return lasting;
+  const { unready, isAwaited, readyCount } = othersOf(facts);
+  if (unready.some(isAwaited)) return awaiting(unready.filter(isAwaited));
   if (!isUp(pod)) return undefined;
-  const { minAvailable } = set.spec ?? {};
-  const needed = quorumSize(minAvailable, ordinalsOf(set).length);
+  const needed = neededBy(set);
   if (readyCount < needed) {
     return {
       message: `minAvailable needs ${needed} other ready members, and there are ${readyCount}`,
       action: 'let minAvailable allow one member to be down',
     };
   }
-  const hasBudget = budgets.some(
-    (budget) => !isControlledBy(budget, set) && selectsPod(budget, pod),
-  );
-  // A set with neither `minAvailable` nor a PodDisruptionBudget may have only one member down at a
-  // time, as in a rolling update.
-  const hasRule = minAvailable !== undefined || hasBudget;
-  const isBlocked = unready.length > 0 && (!hasRule || (isLeader === true && readyCount === 0));
+  const isBlocked =
+    unready.length > 0 && (!hasRule(set, facts) || (isLeader === true && readyCount === 0));
   return isBlocked ? awaiting(unready) : undefined;
 };
 
