@@ -33,6 +33,7 @@ import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
 import { withoutUnstorableNamespaces } from './unfit-namespaces.ts';
+import { readUnreadyScopes } from './unready-workloads.ts';
 import { withoutCredentials } from './without-credentials.ts';
 import { writeBackup, type BackupContent } from './write-backup.ts';
 
@@ -129,7 +130,9 @@ async function backUpOnce(cluster: OpenCluster, options: Attempt, work: Operatio
     stored = objects.filter((object) => isClaim(object) && isStored(keyOf(object))).map(uidOf);
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
     const allNotes = [...notes, ...data.notes];
+    const unready = await readUnreadyScopes(cluster.client, objects);
     const details = {
+      ...(unready.length > 0 && { unready }),
       ...(allNotes.length > 0 && { notes: allNotes }),
       ...(missing.size > 0 && { claimsWithoutData: [...missing.keys()] }),
       ...(excluded.length > 0 && { excluded }),

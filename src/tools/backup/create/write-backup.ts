@@ -49,6 +49,7 @@ import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
+import { lastBackupsWhenReady } from '../retention/last-ready.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
@@ -64,7 +65,14 @@ export interface BackupContent {
   readonly leftOut: readonly LeftOutItem[];
   readonly details?: Pick<
     BackupInfo,
-    'notes' | 'claimsWithoutData' | 'divided' | 'setKind' | 'covers' | 'previous' | 'excluded'
+    | 'notes'
+    | 'claimsWithoutData'
+    | 'divided'
+    | 'setKind'
+    | 'covers'
+    | 'previous'
+    | 'excluded'
+    | 'unready'
   >;
   readonly namespace?: NamespaceFacts | undefined;
   /** A database was seen to be on none of its PVCs. */
@@ -134,7 +142,8 @@ export async function writeBackup(
     if (!info.previous) info = await withHistory(place, history);
     await writeObjects(output, info, content);
     work.signal.throwIfAborted();
-    await finish(output, info, content);
+    const series = related.filter((other) => older.includes(other.name));
+    await finish(output, info, { ...content, series });
   } catch (error) {
     // The first error is the one to report.
     await draft.abandon().catch((cause: unknown) => {
@@ -156,13 +165,14 @@ async function finish(
     readonly earlier: EarlierBackup | undefined;
   },
   info: BackupInfo,
-  { lacksDatabase }: BackupContent,
+  { lacksDatabase, series }: BackupContent & { readonly series: readonly DescribedBackup[] },
 ): Promise<void> {
   const { draft, earlier } = output;
   const sums = withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums)));
   if (isCutShort(info) && draft.finishBeside) return await draft.finishBeside(sums);
   for (const { before } of info.breaks ?? []) await draft.preserve?.(before);
   if (lacksDatabase && earlier && !isPartial(earlier.info)) await draft.preserve?.(earlier.backup);
+  for (const [name] of lastBackupsWhenReady(series, info)) await draft.preserve?.(name);
   await draft.finish(sums);
 }
 

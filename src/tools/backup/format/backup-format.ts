@@ -104,6 +104,11 @@ export interface BackupInfo {
   readonly notes?: readonly LeftOutItem[];
   /** `shop/data-web-0`: PVCs whose data could not be read. They are in `leftOut` too. */
   readonly claimsWithoutData?: readonly string[];
+  /**
+   * The scopes of the workloads with PVCs that lacked a ready pod when the backup ended. Older
+   * backups lack this field, and count as if all had been ready.
+   */
+  readonly unready?: readonly string[];
   /** The sets that have members in other clusters as well. */
   readonly divided?: readonly DividedSet[];
   /** A record of each volume. Absent in older backups and in replaced data. */

@@ -103,8 +103,9 @@ export const hasValidHistory = ({
   snapshots = [],
   contains = [],
   excluded = [],
+  unready = [],
 }: Readonly<Record<string, unknown>>) =>
   isListOf(volumes, isRecord) &&
   isListOf(breaks, isBreak) &&
   isListOf(snapshots, isSnapshot) &&
-  [contains, excluded].every((list) => isListOf(list, isText));
+  [contains, excluded, unready].every((list) => isListOf(list, isText));

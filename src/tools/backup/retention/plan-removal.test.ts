@@ -232,3 +232,24 @@ describe('a backup that was cut short', () => {
     expect(removable.map(({ name }) => dayOf(name))).toEqual([15, 16, 17]);
   });
 });
+
+test('the newest backup after which all members were ready stays, until they are ready again', async () => {
+  const unready = [19, 20].map((day) => backupOf(day, { unready: ['shop.db'] }));
+  expect(await planned([backupOf(17), backupOf(18), ...unready])).toEqual({
+    days: [17, 19],
+    remarks: [keptBecause(18, 'it is the last one after which all members were ready')],
+  });
+  expect(await deleted([backupOf(18), unready[0]!, backupOf(20)])).toEqual([18, 19]);
+});
+
+test('a workload that is always down does not cost another its last ready backup', async () => {
+  const covers = ['shop.web', 'shop.cache'];
+  const [earlier, later] = [['shop.cache'], covers].map((unready) => ({ covers, unready }));
+  const all = [
+    backupOf(17, earlier),
+    backupOf(18, earlier),
+    backupOf(19, later),
+    backupOf(20, later),
+  ];
+  expect(await deleted(all)).toEqual([17, 19]);
+});

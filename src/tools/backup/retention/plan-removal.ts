@@ -21,6 +21,7 @@ import { inOrderOfTime } from '../format/future-backups.ts';
 import { scopesIn, namespacesIn, scopeText, backupViewForScope } from '../format/scope-view.ts';
 import type { HistoryBreak } from '../format/volume-record.ts';
 import { volumeLossText, releaseCommand, heldBackups, SMALLER_HOLD_TEXT } from './holds.ts';
+import { lastBackupsWhenReady } from './last-ready.ts';
 import { manyHoldsWarnings } from './many-holds.ts';
 import {
   expiredReplacedData,
@@ -111,6 +112,8 @@ export async function planRemoval(
   }
   for (const [scope, name] of lastVerified(ours))
     keep(name, `it is the last verified one${of(scope)}`);
+  for (const [name, members] of lastBackupsWhenReady(ours, own))
+    keep(name, `it is the last one after which ${members} were ready`);
   for (const [{ name }, claim] of [ours, series].flatMap((some) => [...lastBackupsWithData(some)]))
     keep(name, `it is the last one of PVC ${claim}`);
   for (const { info } of related.filter(

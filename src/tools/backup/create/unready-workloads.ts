@@ -1,0 +1,52 @@
+// Finds the workloads that are not ready when a backup ends. Such a backup may hold a configuration
+// that does not start, so an earlier one is kept beside it.
+import type { Deployment, Pod } from '../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { localMembersOf } from '../../stops/plan/other-members.ts';
+import { scopeName } from '../format/backup-format.ts';
+import { byNamespace } from '../objects/claim-users.ts';
+import { listPods } from '../objects/list-pods.ts';
+import { setKeyOf } from '../objects/set-name.ts';
+import { isSet } from '../objects/set-objects.ts';
+import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
+import {
+  claimWorkloads,
+  isPodOf,
+  type ClaimWorkload,
+} from '../restore/blockers/claim-workloads.ts';
+import { isReadyWithoutCrashLoop } from './plan-stop.ts';
+
+/** The scopes of the sets and Deployments among `objects` that have PVCs and lack a ready pod. */
+export async function readUnreadyScopes(
+  client: Client,
+  objects: readonly KubernetesObject[],
+): Promise<string[]> {
+  const scopes: string[] = [];
+  for (const claims of byNamespace(objects.filter(isClaim))) {
+    const namespace = namespaceOf(claims[0]!);
+    const live = objects.filter((object) => namespaceOf(object) === namespace && isServer(object));
+    const workloads = claimWorkloads(claims.map(nameOf), { live, stored: [], pods: [] });
+    if (workloads.length === 0) continue;
+    const pods = (await listPods(client, namespace).catch(ignoring(isForbidden))) ?? [];
+    const ready = pods.filter((pod) => isReadyWithoutCrashLoop(pod, systemClock.now()));
+    for (const { object } of workloads.filter((workload) => lacksPod(workload, ready)))
+      scopes.push(scopeName(setKeyOf({ kind: object.kind, namespace, name: nameOf(object) })));
+  }
+  return scopes;
+}
+
+const isServer = (object: KubernetesObject) =>
+  isSet(object) || groupKindOf(object) === 'apps/Deployment';
+
+function lacksPod(workload: ClaimWorkload, ready: readonly Pod[]): boolean {
+  const { object } = workload;
+  if (isSet(object)) {
+    const names = new Set(ready.map(nameOf));
+    return localMembersOf(object).some((name) => !names.has(name));
+  }
+  const replicas = (object as Deployment).spec?.replicas ?? 1;
+  return ready.filter((pod) => isPodOf(workload, pod)).length < replicas;
+}

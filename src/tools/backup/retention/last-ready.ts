@@ -1,0 +1,31 @@
+// Which backups stay because members were not ready after a newer one, whose configuration may
+// therefore not start. Pure.
+import { isCutShort, isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
+import type { BackupInfo } from '../format/backup-format.ts';
+import { backupViewsWithScope } from '../format/scope-view.ts';
+
+/**
+ * Returns the names of the backups to keep, each with the members that were ready after it.
+ * `series` has the oldest first. Each unready workload also keeps a backup of its own, because
+ * another one may have been down for much longer.
+ */
+export function lastBackupsWhenReady(
+  series: readonly DescribedBackup[],
+  { unready = [] }: BackupInfo,
+): [name: string, members: string][] {
+  if (unready.length === 0) return [];
+  const whole = series.filter(({ info }) => info && !info.previous && !isCutShort(info));
+  const allReady = whole.filter(({ info }) => !info?.unready?.length);
+  const readyIn = (scope: string) =>
+    backupViewsWithScope(whole, scope).filter(({ info }) => !info?.unready?.includes(scope));
+  return [
+    ...lastOf(allReady, 'all members'),
+    ...unready.flatMap((scope) => lastOf(readyIn(scope), `the members of ${scope}`)),
+  ];
+}
+
+/** A backup that is partial or has failed its verification does not displace a good one. */
+const lastOf = (ready: readonly DescribedBackup[], members: string): [string, string][] =>
+  [ready.at(-1), ready.findLast(isUsableBackup)].flatMap((backup) =>
+    backup ? [[backup.name, members]] : [],
+  );
