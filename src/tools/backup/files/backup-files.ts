@@ -46,7 +46,7 @@ export async function openFiles(
   }
   const open = await openLocation(source.from, source.environment ?? {}, work);
   const scope = source.set === undefined ? undefined : await scopeFor(source.set, source, open);
-  const backup = await readBackup(open, scope, { ...source, warn: work.warn });
+  const backup = await readBackup(open, scope, { ...source, warn: work.warn, isInspection: true });
   for (const { what, reason } of scope
     ? leftOutFor(backup.info, scope)
     : (backup.info.leftOut ?? [])) {

@@ -74,6 +74,8 @@ export interface ReadBackupOptions
   readonly isOperated?: boolean | undefined;
   /** Narrows the candidates for the last backup, unless the newest is from this cluster. */
   readonly narrow?: (backups: readonly DescribedBackup[]) => Promise<readonly DescribedBackup[]>;
+  /** The backup is only verified or read, so no advice names the options of a restore. */
+  readonly isInspection?: boolean | undefined;
   /** The caller has chosen the backup that it names, and has warned of its breaks. */
   readonly areBreaksReported?: boolean;
   readonly warn?: ((message: string) => void) | undefined;
@@ -284,13 +286,13 @@ export async function latestBackupName(
       (one) => one !== backupScopeOf(choice.name),
     );
     if (scope === undefined && backupScopeOf(choice.name) !== 'all' && others.length > 0) {
-      warn?.(
-        `using ${choice.name}; the backups of ${abbreviatedList(others)} are not restored with it${others.includes('all') ? ' (add --all-namespaces for the whole cluster)' : ''}`,
-      );
+      const hint = others.includes('all') ? ' (add --all-namespaces for the whole cluster)' : '';
+      const outcome = options.isInspection ? 'are not read' : `are not restored with it${hint}`;
+      warn?.(`using ${choice.name}; the backups of ${abbreviatedList(others)} ${outcome}`);
     }
     return choice.name;
   }
-  throw await noBackupError(place, { scope, names, target: options.homeNamespace });
+  throw await noBackupError(place, { scope, names }, options);
 }
 
 async function narrowCandidates(
@@ -306,10 +308,10 @@ async function narrowCandidates(
   return narrow && !isClear ? await narrow(candidates) : candidates;
 }
 
-/** `target` is the namespace of a copy, if the user has named one. */
 async function noBackupError(
   place: BackupLocation,
-  { scope, names, target }: Record<'scope' | 'target', string | undefined> & { names: string[] },
+  { scope, names }: { scope: string | undefined; names: string[] },
+  { homeNamespace, isInspection }: ReadBackupOptions,
 ): Promise<OrdinalError> {
   if (scope === undefined) return missing('there is no backup in this location');
   const message = `there is no backup of ${scopeText(scope)}`;
@@ -321,7 +323,9 @@ async function noBackupError(
     const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
     if (isReplacedDataOfCopy({ info })) continue;
     const from = namespaceIn(backupScopeOf(name));
-    const to = target ?? namespaceIn(scope);
+    if (isInspection)
+      return missing(message, `namespace ${from} has backups of that name; use -n ${from}`);
+    const to = homeNamespace ?? namespaceIn(scope);
     if (from === to) return missing(message, '-n names the source, and --new-namespace the target');
     // With only -n, a restore would replace the data of what may be production.
     return missing(

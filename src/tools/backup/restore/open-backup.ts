@@ -48,7 +48,7 @@ import type { NamedTarget } from './plan/restore-request.ts';
 export interface OpenBackupOptions extends Partial<OperationContext>, DecryptionOptions {
   /** A backup location, which selects its latest backup, or the path of one backup in it. */
   readonly from: string;
-  /** `sts/web`, or nothing for all that the backup contains. */
+  /** `sts/web`, for a restore also `ingress/front`, or nothing for all that the backup contains. */
   readonly set?: string | undefined;
   /** As `process.env`: has the address and the credentials of S3. */
   readonly environment?: Environment;
@@ -118,6 +118,7 @@ export async function openBackup(
     warn: source.warn,
     allowFailed: source.allowFailed,
     isRehearsal: source.isRehearsal,
+    isInspection: source.isRehearsal,
     commandFor: source.commandFor,
     onSmaller: source.onSmaller,
     isOperated: isOfClaim

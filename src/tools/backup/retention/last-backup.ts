@@ -110,12 +110,12 @@ export function failedVerificationText(backup: DescribedBackup): string | undefi
   return `${backup.name} failed its verification${where} at ${found.time}: ${found.failure}`;
 }
 
-const cutShortText = ({ name }: DescribedBackup) =>
+export const cutShortText = ({ name }: DescribedBackup) =>
   `${name} lacks members, because one that it had stopped did not return`;
 
 function onlyCutShort(newest: DescribedBackup): OrdinalError {
   const message = `no backup is usable: ${cutShortText(newest)}`;
-  const action = `to restore the members that it has, add /${newest.name} to the source`;
+  const action = `to use the members that it has, add /${newest.name} to the source`;
   return new OrdinalError('ORD_BACKUP_FAILED', message, { action });
 }
 
@@ -131,7 +131,7 @@ function unreadable(last: DescribedBackup, complete: DescribedBackup | undefined
     : (['ORD_BACKUP_DAMAGED', 'damaged'] as const);
   const message = `the last backup, ${last.name}, is ${state}: its description cannot be read`;
   const action = complete
-    ? `to restore an older one, add /${complete.name} to the source`
+    ? `to use an older one, add /${complete.name} to the source`
     : 'see `ordinal backup list SOURCE`';
   return new OrdinalError(code, message, { action });
 }

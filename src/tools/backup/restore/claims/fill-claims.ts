@@ -378,12 +378,13 @@ async function fill(
   }
 }
 
-function withAdvice(error: unknown, { ignorePlacement }: ClaimsRestore): unknown {
+function withAdvice(error: unknown, { ignorePlacement, volumeUse }: ClaimsRestore): unknown {
   const isOfPlacement =
     error instanceof OrdinalError &&
     /cannot be scheduled|(Priority|Runtime)Class/.test(error.message);
   if (!isOfPlacement || ignorePlacement) return error;
-  const action =
-    'the member could not run here either; add a node that it fits, or restore its data anyway with --ignore-placement';
+  // Only a verification uses no existing volume, and it has no such option.
+  const anyway = volumeUse === 'none' ? '' : ', or restore its data anyway with --ignore-placement';
+  const action = `the member could not run here either; add a node that it fits${anyway}`;
   return new OrdinalError(error.code, error.message, { action, cause: error });
 }
