@@ -91,6 +91,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'backup prune': ['ordinal backup prune /mnt/backups --keep-within 30d --dry-run'],
   restore: [
     'ordinal restore /mnt/backups sts/web',
+    'ordinal restore /mnt/backups ingress/front -n shop',
     'ordinal restore /mnt/backups sts/web --in-place --dry-run',
     'ordinal restore /mnt/backups sts/web --new-namespace rehearsal --isolated',
     'ordinal restore /mnt/backups sts/web -n prod --new-namespace staging --in-place',

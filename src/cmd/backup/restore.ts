@@ -18,6 +18,7 @@ import {
   previewRestore,
   type PreviewedObject,
 } from '../../tools/backup/restore/restore-preview.ts';
+import type { RestoreResult } from '../../tools/backup/restore/restore-result.ts';
 import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
 import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
 import { MESH_KEYS } from '../../tools/backup/verify/without-mesh.ts';
@@ -82,7 +83,8 @@ export async function restoreFrom(
     return process.exit(1);
   });
   const { backup, member, made, kept, volumes } = result;
-  if (!result.hasWritten) {
+  if (!decision) return printObject(result, options);
+  if (!result.hasWritten && !result.leftRunning) {
     const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
     const action = isForCopy(decision)
       ? (result.toRefresh ?? 'for a fresh copy, delete this one or choose another name')
@@ -91,6 +93,7 @@ export async function restoreFrom(
   }
   const isolation = result.isolation && withWrittenCommands(result.isolation, options);
   if (options.output === 'json') return printJson({ ...result, isolation, replaced });
+  if (!result.hasWritten) return print(`there was no data to replace from backup ${backup}\n`);
   const older = result.olderBackups
     ? `, and some namespaces from ${abbreviatedList(result.olderBackups)}`
     : '';
@@ -107,6 +110,16 @@ export async function restoreFrom(
     'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',
   );
   for (const line of result.toApplyAgain) print(`  ${line}\n`);
+}
+
+function printObject(result: RestoreResult, { output }: RestoreCommandOptions): void {
+  const { backup, object, existing } = result;
+  if (!result.hasWritten) {
+    const message = `nothing was restored from ${backup}: ${object} ${existing?.state ?? 'exists'}`;
+    throw new OrdinalError('ORD_RESTORE_NOTHING', message, existing && { action: existing.advice });
+  }
+  if (output === 'json') printJson(result);
+  else print(`restored ${object} from backup ${backup}\n`);
 }
 
 function kubectlCommand(options: RestoreCommandOptions, ...args: string[]): string {
@@ -178,7 +191,7 @@ async function printPlan(
   const wide = created.filter(({ isClusterScoped }) => isClusterScoped);
   if (objects.some(({ action }) => action === 'conflict')) {
     print(`\nA restore of ${backup} would be refused, because it never overwrites a PVC.\n`);
-  } else if (decision.extent.of !== 'missing') {
+  } else if (decision && decision.extent.of !== 'missing') {
     const volumes = countWithNoun(objects.length - created.length, 'volume');
     print(`\nA restore of ${backup} would overwrite ${volumes}.\n`);
   } else

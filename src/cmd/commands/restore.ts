@@ -48,7 +48,10 @@ export function restoreCommand(): Command {
       'restore missing objects and volumes from a backup, or the data of a running application',
     )
     .argument('[source]', SOURCE_HELP)
-    .argument('[set]', `pvc/data, ${BACKUP_SUBJECT_EXAMPLES} (default: everything in the backup)`);
+    .argument(
+      '[set]',
+      `one object such as ingress/front or pvc/data, or ${BACKUP_SUBJECT_EXAMPLES} (default: everything in the backup)`,
+    );
   addRestoreOptions(addHelperOptions(addClusterOptions(command)));
   command.option(
     '-A, --all-namespaces',

@@ -487,7 +487,7 @@ export const ERRORS_BY_TOPIC = {
     ORD_RESTORE_EXISTS: {
       cause: 'PVCs of the backup already exist, and a restore does not overwrite them.',
       remedy:
-        'Replace their data by adding `--in-place`, or restore another copy with `--new-name` or `--new-namespace`.',
+        'Restore missing objects by their names. Replace the data by adding `--in-place`, or restore another copy with `--new-name` or `--new-namespace`.',
     },
     ORD_RESTORE_IN_PLACE: {
       cause:
@@ -503,6 +503,14 @@ export const ERRORS_BY_TOPIC = {
     ORD_RESTORE_DECLINED: {
       cause: 'The restore has asked whether to continue, and the answer was not yes.',
       remedy: 'Follow the warnings above the question. Nothing has been changed.',
+    },
+    ORD_RESTORE_NAMESPACE: {
+      cause: 'The namespace is still being deleted, so nothing can be created in it.',
+      remedy: 'Restore when it is gone. If it stays, run `ordinal why namespace/NAME`.',
+    },
+    ORD_RESTORE_OWNED: {
+      cause: 'The named object has a controller, which recreates it.',
+      remedy: 'Check the owner that the message names, or restore that owner.',
     },
     ORD_RESTORE_NOTHING: {
       cause: 'The cluster already has every object and PVC of the backup, so nothing was written.',

@@ -200,6 +200,12 @@ const ROWS: readonly Row[] = [
     outcome: reportOf('the backup has 2 members of StatefulSet default/db, but the set now has 1'),
   },
   {
+    title: 'an image that differs from the backup is warned of',
+    afterBackup: (app) => app.edit({ template: { spec: running('db:2').pod } }),
+    options: IN_PLACE,
+    outcome: reportOf('StatefulSet default/db has db:2, but had db:1 in the backup'),
+  },
+  {
     title: 'a PVC that returns without its data source is warned of',
     production: { isShared: true },
     beforeBackup: ({ site }) => {

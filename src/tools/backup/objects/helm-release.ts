@@ -37,10 +37,23 @@ export function renderedKinds(records: readonly KubernetesObject[]): Set<string>
 const kindsIn = (manifest: string) =>
   [...manifest.matchAll(/^\s*(?:- )?"?kind"?: *["']?(\w+)/gm)].map(([, kind = '']) => kind);
 
+export const revisionOfRecord = ({ metadata }: KubernetesObject) =>
+  Number(metadata.labels?.['version']);
+
+/** The words of a revision's manifest, such as its images. None if it cannot be decoded. */
+export function manifestWordsOf(record: KubernetesObject): Set<string> {
+  try {
+    return new Set(manifestOf(record).split(/[\s"',{}[\]]+/));
+  } catch {
+    return new Set();
+  }
+}
+
 /** The kinds of the top-level objects of the newest revision. */
 export function kindsOfLatestRevision(records: readonly KubernetesObject[]): string[] {
-  const revisionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
-  const newest = records.toSorted((one, other) => revisionOf(one) - revisionOf(other)).at(-1);
+  const newest = records
+    .toSorted((first, second) => revisionOfRecord(first) - revisionOfRecord(second))
+    .at(-1);
   if (!newest || !renderedKinds([newest])) return [];
   return [
     ...new Set(

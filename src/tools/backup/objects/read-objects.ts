@@ -49,6 +49,10 @@ const SET_KINDS = [
   roleBindings,
 ] as readonly ResourceDefinition[];
 
+/** False for a kind that the backup of a set never has. */
+export const mayBelongToWorkload = ({ kind }: KubernetesObject) =>
+  SET_KINDS.some((definition) => definition.kind === kind);
+
 /**
  * How many list requests run in parallel. Each needs its own connection, whose TLS handshake takes
  * longer than a small list.

@@ -11,17 +11,27 @@ import type { SetName } from '../plan/subject.ts';
 
 export type { SetName };
 
+function splitSetWord(word: string) {
+  const match = /^(?:([a-z][a-z0-9-]*)(\.[a-z0-9.-]+)?\/)?([a-z0-9][a-z0-9.-]*)$/.exec(word);
+  const [, type = 'sts', group = '', name = ''] = match ?? [];
+  return { type, group, name };
+}
+
+function parseSetName(word: string, namespace: string): SetName | undefined {
+  const { type, name } = splitSetWord(word);
+  if (name === '') return undefined;
+  if (/^(sts|statefulsets?)$/.test(type)) return { kind: 'StatefulSet', namespace, name };
+  return /^(oset|ordinalsets?)$/.test(type) ? { kind: 'OrdinalSet', namespace, name } : undefined;
+}
+
 /** `sts/web`, `statefulset/web`, `web`, `oset/web` or `cassandra/shop`. */
 export async function readSetName(
   word: string,
   { client, namespace }: OpenCluster,
 ): Promise<SetName> {
-  const match = /^(?:([a-z][a-z0-9-]*)(\.[a-z0-9.-]+)?\/)?([a-z0-9][a-z0-9.-]*)$/.exec(word);
-  const [, type = 'sts', group = '', name = ''] = match ?? [];
-  if (name !== '' && /^(sts|statefulsets?)$/.test(type))
-    return { kind: 'StatefulSet', namespace, name };
-  if (name !== '' && /^(oset|ordinalsets?)$/.test(type))
-    return { kind: 'OrdinalSet', namespace, name };
+  const set = parseSetName(word, namespace);
+  if (set) return set;
+  const { type, group, name } = splitSetWord(word);
   const custom = name === '' ? undefined : await findCustomKind(client, type + group);
   if (custom) return { kind: custom.kind, custom, namespace, name };
   const action =
@@ -48,6 +58,10 @@ const OTHER_SUBJECTS: Readonly<Record<string, readonly string[]>> = {
 export async function readBackupSubject(word: string, cluster: OpenCluster): Promise<SetName> {
   return parseNonSetSubject(word, cluster.namespace) ?? (await readSetName(word, cluster));
 }
+
+/** Like `readBackupSubject`, but undefined for a word that needs the cluster's discovery. */
+export const parseBuiltInSubject = (word: string, namespace: string) =>
+  parseNonSetSubject(word, namespace) ?? parseSetName(word, namespace);
 
 /** Undefined for a set or an operator's object. */
 export function parseNonSetSubject(word: string, namespace: string): SetName | undefined {

@@ -15,6 +15,7 @@ import { replaceData } from './in-place/replace-data.ts';
 import { missingMembers } from './in-place/restore-member.ts';
 import { objectsToCreate, withIsolation } from './isolated/isolate-copy.ts';
 import { objectsToRestore } from './isolated/isolated-objects.ts';
+import { findMissingObjects } from './objects/missing-objects.ts';
 import { warnOfMissingRelease } from './objects/release-hint.ts';
 import { restoreObjects } from './objects/restore-objects.ts';
 import type { ObjectToRestore } from './objects/restore-selection.ts';
@@ -42,13 +43,30 @@ export async function restoreMissing(
       if (work.signal.aborted || !(error instanceof OrdinalError)) throw error;
       // If the PVCs already exist, the user may have chosen the wrong cluster, so nothing more is
       // created.
-      if (error.code === 'ORD_RESTORE_EXISTS') throw error;
+      if (error.code === 'ORD_RESTORE_EXISTS')
+        throw await withMissingObjects(cluster, { ...prepared, backup: part }, error);
       if (failures.push(error) > 1) work.warn(error.message);
     }
   }
   const [failure] = [...failures, ...prepared.refusals];
   if (failure) throw failure;
   return results.reduce(withOlder);
+}
+
+/** The user may have wanted only an object back, and the advice to replace the data would harm. */
+async function withMissingObjects({ client }: OpenCluster, part: Part, error: OrdinalError) {
+  const { backup, decision } = part;
+  if (isForCopy(decision)) return error;
+  const wanted = objectsToRestore(backup, selectionOf(decision));
+  const missing = await findMissingObjects(client, part, wanted);
+  if (!missing) return error;
+  return new OrdinalError(
+    error.code,
+    `${error.message}; these objects are missing: ${missing.names}`,
+    {
+      action: `${missing.advice}. Otherwise, ${error.action}`,
+    },
+  );
 }
 
 const withOlder = (sum: UncheckedResult, older: UncheckedResult): UncheckedResult => ({

@@ -24,6 +24,7 @@ import { CLAIM_SUBJECT } from '../objects/set-name.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
 import { withExistingClasses, bindingOf } from './claims/restore-class.ts';
 import { findEarlierCopy } from './copies/earlier-copy.ts';
+import { warnOfEmptyWorkloads } from './in-place/empty-workloads.ts';
 import { subPathsOf } from './in-place/foreign-entries.ts';
 import { checkFreeSpace, oversizeWarningOf } from './in-place/foresee-space.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
@@ -36,6 +37,8 @@ import { userAdditionsPatch, differsFromLiveObject } from './objects/existing-ob
 import { dependsOnMissing } from './objects/object-needs.ts';
 import { conflictsOf } from './objects/restore-objects.ts';
 import type { ObjectToRestore } from './objects/restore-selection.ts';
+import { resolveSubject } from './one-object/named-object.ts';
+import { planObject } from './one-object/restore-object.ts';
 import { prepareForOperators } from './operators/for-operators.ts';
 import { isForCopy, type RestoreDecision } from './plan/decide-restore.ts';
 import type { DecidedRestore } from './restore-command.ts';
@@ -51,13 +54,29 @@ export interface PreviewedObject {
 
 export interface RestorePreview {
   readonly backup: string;
-  readonly decision: RestoreDecision;
+  /** Absent for one object. */
+  readonly decision?: RestoreDecision;
   readonly objects: readonly PreviewedObject[];
 }
 
 type Verdict = Pick<PreviewedObject, 'action' | 'remark'>;
 
 export async function previewRestore(
+  cluster: OpenCluster,
+  asked: RestoreOptions,
+): Promise<RestorePreview> {
+  const named = await resolveSubject(cluster, asked);
+  if ('options' in named) return await previewApplication(cluster, named.options);
+  const { wanted, existing } = await planObject(cluster.client, named.stored, asked);
+  const { object, caveat = '' } = wanted;
+  const verdict: Verdict = existing
+    ? { action: 'keep', remark: `it ${existing.state}` }
+    : { action: 'create', remark: caveat };
+  const isClusterScoped = namespaceOf(object) === '';
+  return { backup: named.stored.backup.name, objects: [{ object, isClusterScoped, ...verdict }] };
+}
+
+async function previewApplication(
   cluster: OpenCluster,
   asked: RestoreOptions,
 ): Promise<RestorePreview> {
@@ -81,6 +100,7 @@ export async function previewRestore(
       work,
     );
     await checkFreeSpace(cluster, { backup, members }, work);
+    await warnOfEmptyWorkloads(cluster.client, { backup, members }, work);
     return previewOf(members.flatMap(replacedClaims));
   }
   if (set && extent.of === 'all-data') {
@@ -90,6 +110,7 @@ export async function previewRestore(
       work,
     );
     await checkFreeSpace(cluster, { backup, members }, work);
+    await warnOfEmptyWorkloads(cluster.client, { backup, members, missing }, work);
     const remark = 'with its other missing objects';
     const created = missing.map(
       (object) => ({ object, action: 'create', isClusterScoped: false, remark }) as const,

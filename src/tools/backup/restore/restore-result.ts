@@ -5,8 +5,14 @@ import type { CopyIsolation } from './isolated/isolate-copy.ts';
 export interface RestoreResult {
   /** The name of the backup. */
   readonly backup: string;
+  /** Present if one object was named: its kind and name, such as `Ingress shop/front`. */
+  readonly object?: string;
+  /** If that object exists: how it compares with the backup, and how to get the stored one. */
+  readonly existing?: { readonly state: string; readonly advice: string };
   /** The members whose data was restored in place, separated by commas. */
   readonly member?: string;
+  /** The workloads that were not stopped, because their PVCs are empty now and in the backup. */
+  readonly leftRunning?: readonly string[];
   /** How many objects were created. */
   readonly made: number;
   /** How many objects already existed. */

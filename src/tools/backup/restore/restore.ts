@@ -13,7 +13,9 @@ import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { restoreMember } from './in-place/restore-member.ts';
 import { setOfMember } from './in-place/set-of-member.ts';
 import { refuseInvalidOptions } from './invalid-options.ts';
-import { decideRestore } from './plan/decide-restore.ts';
+import { resolveSubject } from './one-object/named-object.ts';
+import { restoreObject } from './one-object/restore-object.ts';
+import { decideRestore, type RestoreDecision } from './plan/decide-restore.ts';
 import { requestOf } from './plan/restore-request.ts';
 import { takePrecautions } from './precautions/take-precautions.ts';
 import { fitToTarget, openSource, type PreparedRestore } from './prepare-restore.ts';
@@ -21,6 +23,7 @@ import { readFacts } from './read-facts.ts';
 import { restoreMissing } from './restore-missing.ts';
 import type { RestoreOptions } from './restore-options.ts';
 import type { RestoreResult, UncheckedResult } from './restore-result.ts';
+import { checkTerminatingNamespaces, refuseTerminatingNamespace } from './terminating-namespace.ts';
 
 /**
  * Restores all that it can. If anything is left, it reports each object to `warn` and throws
@@ -30,11 +33,17 @@ export async function restore(given: OpenCluster, options: RestoreOptions): Prom
   return (await decideAndRestore(given, options)).result;
 }
 
-/** Like `restore`, for a caller whose report depends on the decision. */
-export async function decideAndRestore(given: OpenCluster, options: RestoreOptions) {
+/** Like `restore`, for a caller whose report depends on the decision. One object needs none. */
+export async function decideAndRestore(
+  given: OpenCluster,
+  options: RestoreOptions,
+): Promise<{ decision?: RestoreDecision; result: RestoreResult }> {
   const work = operationContextOf(options);
   const cluster = withOutageRetries(given, work);
-  const { prepared, afterwards } = await planRestore(cluster, options);
+  const named = await resolveSubject(cluster, options);
+  if ('stored' in named)
+    return { result: await restoreObject(cluster.client, named.stored, options) };
+  const { prepared, afterwards } = await planRestore(cluster, named.options);
   const { claims, ...result } = await write(cluster, prepared, work);
   if (result.hasWritten) await noteOriginOnVolumes(cluster.client, claims);
   await assertClaimsStillExist(cluster.client, claims, result.member && result.backup);
@@ -53,12 +62,13 @@ export async function planRestore(
   const request = requestOf(options);
   const source = await openSource(cluster, request, options);
   const decision = decideRestore(request, await readFacts(cluster.client, request, source));
+  const { namespace } = decision.to;
+  if (namespace) await refuseTerminatingNamespace(cluster.client, namespace);
+  else await checkTerminatingNamespaces(cluster.client, source.backup, work);
   const prepared = await fitToTarget(cluster, { source, decision, options }, work);
   const afterwards = await takePrecautions(cluster, { ...prepared, isDryRun }, work);
   return { prepared, afterwards };
 }
-
-const NOTHING_CREATED = { made: 0, kept: 0, volumes: 0, hasWritten: true, toApplyAgain: [] };
 
 async function write(
   cluster: OpenCluster,
@@ -71,15 +81,22 @@ async function write(
     to: { subject },
   } = decision;
   if (extent.of === 'missing' || !subject) return await restoreMissing(cluster, prepared, work);
-  const replaced = { backup: backup.name, ...NOTHING_CREATED };
-  if (extent.of === 'all-data') {
-    const { members, made, claims } = await restoreInPlace(cluster, { ...prepared, subject }, work);
-    return { ...replaced, made, claims, member: members.join(', ') };
-  }
-  const { ordinal } = extent;
-  const member = { ...prepared, set: setOfMember(backup, subject, ordinal), ordinal };
-  const { name, claims } = await retryIfHelperLost(work, (attempt) =>
-    restoreMember(cluster, member, attempt),
-  );
-  return { ...replaced, claims, member: name };
+  const replaceMember = (ordinal: number) => {
+    const member = { ...prepared, set: setOfMember(backup, subject, ordinal), ordinal };
+    return retryIfHelperLost(work, (attempt) => restoreMember(cluster, member, attempt));
+  };
+  const { members, leftRunning, ...written } = await (extent.of === 'member'
+    ? replaceMember(extent.ordinal)
+    : restoreInPlace(cluster, { ...prepared, subject }, work));
+  return {
+    backup: backup.name,
+    made: 0,
+    kept: 0,
+    volumes: 0,
+    hasWritten: members.length > 0 || leftRunning.length === 0,
+    toApplyAgain: [],
+    ...written,
+    member: members.join(', '),
+    ...(leftRunning.length > 0 && { leftRunning }),
+  };
 }

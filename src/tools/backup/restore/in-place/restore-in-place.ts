@@ -1,7 +1,7 @@
 // `ordinal restore --in-place`: returns all PVCs of a running application to a backup at once, so
 // that none of its members can pass its newer data on to the others.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -10,6 +10,7 @@ import { retryIfHelperLost } from '../../../../core/volume-copy/start-again.ts';
 import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { awaitApplication } from '../await-members.ts';
 import { missingProbeCaveat } from '../await-working.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
@@ -18,6 +19,7 @@ import { markClaimsOfStartedCopy } from '../copies/earlier-copy.ts';
 import { objectsForRefresh } from '../copies/open-refresh.ts';
 import { withRehearsalGate } from '../isolated/isolate-copy.ts';
 import { withStorageAccess } from '../isolated/storage-access.ts';
+import { findMissingObjects } from '../objects/missing-objects.ts';
 import { restoreObjects } from '../objects/restore-objects.ts';
 import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
 import {
@@ -33,6 +35,7 @@ import {
   resetCoordinationRecords,
   resetRecordsOfCopy,
 } from './coordination-records.ts';
+import { spareEmptyWorkloads } from './empty-workloads.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreDataRecords } from './operated-sets.ts';
@@ -44,25 +47,33 @@ interface InPlace extends Pick<PreparedRestore, 'backup' | 'decision' | 'options
   readonly subject: SetName;
 }
 
+interface RestoredInPlace {
+  readonly members: readonly string[];
+  readonly made: number;
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly leftRunning: readonly string[];
+}
+
 /** Resolves when the application works with the data of the backup. */
 export async function restoreInPlace(
   cluster: OpenCluster,
   restore: InPlace,
   work: OperationContext,
-): Promise<{ members: string[]; made: number; claims: PersistentVolumeClaim[] }> {
+): Promise<RestoredInPlace> {
   const { client } = cluster;
   const { backup, subject, decision, options } = restore;
   const isRefresh = isRefreshOfCopy(decision);
   const all = selectObjects(backup, { set: storedSubject(backup, subject) });
   // Only the replacement of the data is retried. Once the application may have started on its new
   // data, nothing is written again.
-  const { members, missing, previous, restored, objects, before } = await retryIfHelperLost(
-    work,
-    (attempt) =>
-      withStorageAccess(client, { backup, namespace: subject.namespace, work: attempt }, (source) =>
-        planAndReplace(cluster, { ...restore, backup: source, all }, attempt),
-      ),
+  const { leftRunning, replacement } = await retryIfHelperLost(work, (attempt) =>
+    withStorageAccess(client, { backup, namespace: subject.namespace, work: attempt }, (source) =>
+      planAndReplace(cluster, { ...restore, backup: source, all }, attempt),
+    ),
   );
+  if (!replacement?.missing.length) await warnOfMissingObjects(cluster, { ...restore, all }, work);
+  if (!replacement) return { members: [], made: 0, claims: [], leftRunning };
+  const { members, missing, previous, restored, objects, before } = replacement;
   const replaced = await previous.find();
   if (replaced) options.onReplaced?.(replaced);
   const made = missing.length === 0 ? 0 : await createMissing(cluster, { ...restore, all }, work);
@@ -87,7 +98,23 @@ export async function restoreInPlace(
   const doubt = missingProbeCaveat(pods);
   if (doubt) work.warn(`${doubt}; check the data yourself`);
   const names = members.filter(({ surplus }) => !surplus).flatMap(userNames);
-  return { members: [...new Set(names)], made, claims: restored };
+  return { members: [...new Set(names)], made, claims: restored, leftRunning };
+}
+
+/** Comes before the wait for the pods, which may need one of these objects. */
+async function warnOfMissingObjects(
+  { client }: OpenCluster,
+  restore: InPlace & { readonly all: readonly ObjectToRestore[] },
+  { warn }: OperationContext,
+): Promise<void> {
+  // A copy has objects of its own.
+  if (isForCopy(restore.decision)) return;
+  const objects = restore.all.filter(({ volume }) => !volume);
+  const missing = await findMissingObjects(client, restore, objects);
+  if (missing)
+    warn(
+      `warning: these objects are missing, and --in-place has not recreated them: ${missing.names}; ${missing.advice}`,
+    );
 }
 
 async function createMissing(
@@ -142,7 +169,12 @@ async function planAndReplace(
   refuseOtherBackup(plan.members, { backup, options });
   if (await bindOwnVolumes(client, plan.members, work))
     plan = await planInPlace(cluster, { backup, subject, decision }, { ...work, warn: () => {} });
-  const { workloads, members, missing, operated } = plan;
+  const { members, leftRunning } = await spareEmptyWorkloads(cluster, { ...plan, backup }, work);
+  if (members.length === 0) return { leftRunning };
+  const isStopped = (workload: KubernetesObject) => !leftRunning.includes(titleOf(workload));
+  const { missing } = plan;
+  const workloads = plan.workloads.filter(isStopped);
+  const operated = plan.operated.filter(({ live }) => !live || isStopped(live));
   const sets = workloads.filter(isSet);
   const previous = await previousData(
     cluster,
@@ -182,7 +214,11 @@ async function planAndReplace(
         ({ live }) => live && isMemberClaim(claim, live) && !isClaimOfActiveMember(claim, live),
       ),
   );
-  return { members, missing, previous, restored, objects, before };
+  const stopped = members.map((member) => ({ ...member, workloads }));
+  return {
+    leftRunning,
+    replacement: { members: stopped, missing, previous, restored, objects, before },
+  };
 }
 
 function refuseOtherBackup(

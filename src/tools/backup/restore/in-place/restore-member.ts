@@ -15,6 +15,7 @@ import { checkMember } from '../operators/check-own-databases.ts';
 import { membersWithMissingClaims } from '../plan/claim-state.ts';
 import type { DecidedRestore } from '../restore-command.ts';
 import { bindOwnVolumes } from './bind-own-volumes.ts';
+import { spareEmptyWorkloads } from './empty-workloads.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreClaimRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
@@ -58,7 +59,7 @@ export async function restoreMember(
   cluster: OpenCluster,
   { backup, decision, options, set: subject, ordinal }: MemberName & DecidedRestore,
   work: OperationContext,
-): Promise<{ name: string; claims: PersistentVolumeClaim[] }> {
+): Promise<{ members: string[]; claims: PersistentVolumeClaim[]; leftRunning: string[] }> {
   const member = { set: subject, ordinal };
   const claims = backup.volumes
     .map(({ claim }) => claim)
@@ -68,6 +69,8 @@ export async function restoreMember(
   if (await bindOwnVolumes(cluster.client, plan.members, work))
     plan = await planMember(cluster, { backup, ...member }, work);
   const { name, set, members } = plan;
+  const { leftRunning } = await spareEmptyWorkloads(cluster, { backup, members }, work);
+  if (leftRunning.length > 0) return { members: [], claims: [], leftRunning };
   if ((set.spec?.replicas ?? 1) > 1) {
     work.warn(
       `only ${name} is restored. If the members replicate, they undo this or diverge; to return the whole set to the backup, use --in-place`,
@@ -99,7 +102,7 @@ export async function restoreMember(
       ? `${name} stays stopped with its set`
       : `${name} may start now; this command does not check that it becomes ready`,
   );
-  return { name, claims: restored };
+  return { members: [name], claims: restored, leftRunning };
 }
 
 export interface MissingMembers {

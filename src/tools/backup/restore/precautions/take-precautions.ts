@@ -1,9 +1,5 @@
 // What a restore refuses, reports or asks before it changes anything.
-import { nameOf } from '../../../../core/api/meta/object.ts';
-import { isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import type { Client } from '../../../../core/client/client.ts';
-import { KindFinder } from '../../../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
@@ -12,12 +8,13 @@ import { warnOfFewerMembers } from '../fewer-members.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
 import { planIsolation } from '../isolated/isolate-copy.ts';
 import { objectsToRestore } from '../isolated/isolated-objects.ts';
-import { collectionOf } from '../objects/create-objects.ts';
+import { existenceIn } from '../objects/live-object.ts';
 import { isForCopy, selectionOf } from '../plan/decide-restore.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 import { reportOwners } from '../report-owners.ts';
 import type { PrecautionOptions } from '../restore-options.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
+import { otherImages } from './check-images.ts';
 import { membersOfCopy } from './check-members.ts';
 import { reachOfNewObjects, sharedFiles, sharedRecords } from './check-new-objects.ts';
 import { refreshUnderOtherName } from './check-other-name.ts';
@@ -46,6 +43,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   replicasOfOriginal,
   activeOwners,
   fewerMembers,
+  otherImages,
   lostDataSources,
   newerReleasedVolumes,
   databasesOutsideClaims,
@@ -170,20 +168,4 @@ async function fewerMembers(restore: CheckedRestore) {
   if (decision.purpose !== 'create-copy' && options.ordinal === undefined)
     await warnOfFewerMembers(cluster.client, restore, work);
   return [];
-}
-
-function existenceIn(client: Client): CheckedRestore['exists'] {
-  const kinds = new KindFinder(client);
-  return async (object) => {
-    try {
-      const kind = await kinds.find(object);
-      if (!kind) return false;
-      const path = `${collectionOf(object, kind)}/${encodeURIComponent(nameOf(object))}`;
-      return !!(await client.transport.request({ method: 'GET', path }));
-    } catch (error) {
-      // The restore itself reports an object that it cannot read or that is malformed.
-      if (!(error instanceof StatusError || error instanceof OrdinalError)) throw error;
-      return isNotFound(error) ? false : undefined;
-    }
-  };
 }
