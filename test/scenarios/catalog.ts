@@ -18,6 +18,7 @@ import { everydayScenarios } from './everyday-commands.ts';
 import { fencingScenario } from './fencing.ts';
 import { handWrittenScenarios } from './hand-written-volumes.ts';
 import { hookScenarios } from './hooks.ts';
+import { incidentScenarios } from './incidents.ts';
 import { installedApplicationScenarios } from './installed-applications.ts';
 import { killedOperatorRestoreScenario } from './killed-operator-restore.ts';
 import { lostLeaderVolumeScenarios } from './lost-leader-volume.ts';
@@ -113,6 +114,7 @@ const written: readonly Scenario[] = [
   wholeLifeScenario,
   movedMemberScenario,
   ...lostLeaderVolumeScenarios,
+  ...incidentScenarios,
 ];
 
 export const scenarios: readonly Scenario[] = [

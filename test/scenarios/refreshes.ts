@@ -21,7 +21,11 @@ import { isRunning, type TestNamespace } from './test-namespace.ts';
 const TIMEOUT = '--timeout=6m';
 const WRITE_EVERY_MS = 1000;
 
-async function adminOf({ cluster, directory }: Stage, namespace: TestNamespace): Promise<Api> {
+/** The cluster as a user sees it who has the role `admin` in this namespace, and nothing else. */
+export async function adminOf(
+  { cluster, directory }: Stage,
+  namespace: TestNamespace,
+): Promise<Api> {
   await namespace.kubectl('create', 'serviceaccount', 'tenant');
   const account = `--serviceaccount=${namespace.name}:tenant`;
   await namespace.kubectl('create', 'rolebinding', 'tenant', '--clusterrole=admin', account);

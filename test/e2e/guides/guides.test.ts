@@ -45,6 +45,26 @@ async function pageOfWeb(reader: Reader): Promise<string> {
   return (await reader.run('ordinal exec web-0 -- cat /data/index.html')).trim();
 }
 
+const ANY_IMAGE = ['--images', 'host'];
+
+async function recoverService(reader: Reader): Promise<void> {
+  await reader.run('ordinal delete service db -n shop');
+  await reader.follow('Somebody deleted one object');
+  expect(await reader.server.field('service/db', '{.spec.clusterIP}', '-n', 'shop')).toBe('None');
+  expect(await sql(reader, 'shop', 'select count(*) from later')).toBe('1');
+}
+
+/** The new version drops a table at each start. */
+async function recoverFromUpgrade(reader: Reader): Promise<void> {
+  const migration = 'echo drop table if exists orders | postgres --single postgres';
+  const edits = `-e s/change-me/shop-password/ -e s/db:1/db:2/ -e 's/exec postgres/${migration}; &/'`;
+  await reader.run(`sed ${edits} db.yaml | ordinal apply -f - -n shop --wait`);
+  const tables = await sql(reader, 'shop', 'select relname from pg_stat_user_tables');
+  expect(tables).toBe('later');
+  await reader.follow('An upgrade has damaged the data');
+  expect(await sql(reader, 'shop', 'select count(*) from orders')).toBe('1000');
+}
+
 /** Production has outgrown the volume of staging, so the first attempt is refused. */
 async function refreshSmallStaging(reader: Reader): Promise<void> {
   await startDatabase(reader, 'staging', '320Mi');
@@ -177,6 +197,8 @@ describeUnless(noPods ?? noPostgresql ?? noSizes, 'the guides show real output',
       const backUp = (what: string) => reader.run(`ordinal backup ${BACKUPS} ${what}`);
       const tables = () =>
         sql(reader, 'shop', 'select relname from pg_stat_user_tables order by 1');
+      await reader.newCluster(...ANY_IMAGE);
+      await reader.run("sed -i 's|image: host|image: example.com/db:1|' db.yaml");
       await startDatabase(reader, 'shop');
       await sql(reader, 'shop', 'create table orders as select generate_series(1, 1000)');
       await backUp('sts/db -n shop');
@@ -191,6 +213,8 @@ describeUnless(noPods ?? noPostgresql ?? noSizes, 'the guides show real output',
       expect(await tables()).toBe('later\norders');
       await reader.follow('Get one volume back');
       await reader.run('ordinal delete pvc data-yesterday -n shop --allow-data-loss');
+      await recoverService(reader);
+      await recoverFromUpgrade(reader);
 
       await deleteWithData(reader, 'db', 'shop');
       await startDatabase(reader, 'shop');
@@ -227,7 +251,7 @@ describeUnless(noPods ?? noPostgresql ?? noSizes, 'the guides show real output',
       await backUp('--all-namespaces');
       await reader.next('Rehearse a restore');
       expect(await count('rehearsal', 'orders')).toBe('1000');
-      await reader.newCluster();
+      await reader.newCluster(...ANY_IMAGE);
       await reader.follow('The cluster is gone');
       expect([await count('shop', 'orders'), await pageOfWeb(reader)]).toEqual(['1000', 'hello']);
     }));

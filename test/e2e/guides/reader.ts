@@ -73,9 +73,9 @@ export class Reader {
   }
 
   /** Deletes the present cluster. No schedule runs, because its bucket does not exist. */
-  async newCluster(): Promise<void> {
+  async newCluster(...flags: readonly string[]): Promise<void> {
     await this.#server?.dispose();
-    this.#server = new TestServer('--controllers', '*,-cronjob');
+    this.#server = new TestServer('--controllers', '*,-cronjob', ...flags);
     await this.#server.start();
   }
 
