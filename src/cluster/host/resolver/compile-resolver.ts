@@ -11,6 +11,12 @@ import { resolverVariables } from '../../node/runtime/process/resolver-variables
 /** Each step takes less than a second on an idle machine. */
 const STEP_TIMEOUT_MS = 15_000;
 
+/**
+ * The library uses the C library of the program that loads it. musl can load neither glibc's loader,
+ * nor the functions that `_FORTIFY_SOURCE` calls.
+ */
+const FLAGS = ['-O2', '-shared', '-fPIC', '-nostdlib', '-U_FORTIFY_SOURCE'];
+
 /** The build puts the file beside the bundles. */
 export const resolverSource = (): string =>
   readFileSync(new URL('pod-resolver.c', import.meta.url), 'utf8');
@@ -28,7 +34,7 @@ export function findCompiler(): string | undefined {
 export function compileResolver(compiler: string): Promise<Buffer> {
   return inTemporaryFolder(async (cwd) => {
     writeFileSync(join(cwd, 'resolver.c'), resolverSource());
-    const args = ['-O2', '-shared', '-fPIC', '-o', 'resolver.so', 'resolver.c', '-ldl'];
+    const args = [...FLAGS, '-o', 'resolver.so', 'resolver.c', '-ldl'];
     const env = { PATH: toolPath(), TMPDIR: cwd, LC_ALL: 'C' };
     await promisify(execFile)(compiler, args, { cwd, env, timeout: STEP_TIMEOUT_MS });
     return readFileSync(join(cwd, 'resolver.so'));

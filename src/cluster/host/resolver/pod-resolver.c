@@ -1,6 +1,7 @@
 // Gives plain processes the DNS names of pods. Ordinal compiles this file and preloads it.
 // Each call reads the hosts file anew, and no call changes anything that another thread reads.
-// The C library answers for every name and address that does not belong to the cluster.
+// The C library answers for every name and address that does not belong to the cluster or the pod.
+// Programs with glibc and with musl load the same build, so it calls only what both have.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <dlfcn.h>
@@ -13,6 +14,9 @@
 #include <strings.h>
 
 #define OF_LIBC(function) ((__typeof__(&function))dlsym(RTLD_NEXT, #function))
+
+// Null with every C library but glibc.
+extern const char *gnu_get_libc_version(void) __attribute__((weak));
 
 enum {
   NAME_BYTES = 256,
@@ -30,18 +34,19 @@ struct answer {
 };
 
 // Set before main(), because servers such as nginx clear their environment.
-static const char *hosts_file;
+static const char *cluster_hosts, *pod_hosts;
 
-__attribute__((constructor)) static void remember_hosts_file(void) {
+__attribute__((constructor)) static void remember_hosts_files(void) {
   const char *path = getenv("ORDINAL_HOSTS_FILE");
-  if (path) hosts_file = strdup(path);
+  if (path) cluster_hosts = strdup(path);
+  path = getenv("ORDINAL_POD_HOSTS_FILE");
+  if (path) pod_hosts = strdup(path);
 }
 
 static int is_cluster_name(const char *name) {
   static const char suffix[] = ".svc.cluster.local";
   size_t length = strlen(name);
-  return length >= sizeof suffix && length < NAME_BYTES &&
-         strcmp(name + length - (sizeof suffix - 1), suffix) == 0;
+  return length >= sizeof suffix && strcmp(name + length - (sizeof suffix - 1), suffix) == 0;
 }
 
 static int is_same_name(const char *listed, const char *wanted) {
@@ -51,9 +56,10 @@ static int is_same_name(const char *listed, const char *wanted) {
 }
 
 // Finds the lines "ADDRESS FULL_NAME ALIAS..." that have `name`, or else the first with `address`.
-static int read_hosts(const char *name, const void *address, struct answer *answer) {
+static int read_hosts(const char *path, const char *name, const void *address,
+                      struct answer *answer) {
   int caller_errno = errno;
-  FILE *file = hosts_file ? fopen(hosts_file, "re") : NULL;
+  FILE *file = path ? fopen(path, "re") : NULL;
   char *line = NULL, *rest;
   size_t capacity = 0;
   answer->count = 0;
@@ -62,7 +68,8 @@ static int read_hosts(const char *name, const void *address, struct answer *answ
     struct in_addr listed;
     const char *numeric = strtok_r(line, " \n", &rest);
     const char *full_name = numeric ? strtok_r(NULL, " \n", &rest) : NULL;
-    if (!full_name || !is_cluster_name(full_name)) continue;
+    if (!full_name || strlen(full_name) >= NAME_BYTES) continue;
+    if (path == cluster_hosts && !is_cluster_name(full_name)) continue;
     if (inet_pton(AF_INET, numeric, &listed) != 1) continue;
     const char *alias = full_name;
     while (name && alias && !is_same_name(alias, name)) alias = strtok_r(NULL, " \n", &rest);
@@ -78,7 +85,9 @@ static int read_hosts(const char *name, const void *address, struct answer *answ
 
 static int find_name(const char *name, struct answer *answer) {
   struct in_addr numeric;
-  return name && inet_pton(AF_INET, name, &numeric) != 1 && read_hosts(name, NULL, answer);
+  if (!name || inet_pton(AF_INET, name, &numeric) == 1) return 0;
+  // As in a container, the pod's own names and its hostAliases come before DNS.
+  return read_hosts(pod_hosts, name, NULL, answer) || read_hosts(cluster_hosts, name, NULL, answer);
 }
 
 static int find_address(const void *address, socklen_t length, int family, struct answer *answer) {
@@ -86,9 +95,11 @@ static int find_address(const void *address, socklen_t length, int family, struc
   if (family == AF_INET6 && length == sizeof(struct in6_addr)) {
     struct in6_addr mapped;
     memcpy(&mapped, address, sizeof mapped);
-    return IN6_IS_ADDR_V4MAPPED(&mapped) && read_hosts(NULL, mapped.s6_addr + 12, answer);
+    return IN6_IS_ADDR_V4MAPPED(&mapped) &&
+           read_hosts(cluster_hosts, NULL, mapped.s6_addr + 12, answer);
   }
-  return family == AF_INET && length == sizeof(struct in_addr) && read_hosts(NULL, address, answer);
+  return family == AF_INET && length == sizeof(struct in_addr) &&
+         read_hosts(cluster_hosts, NULL, address, answer);
 }
 
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
@@ -107,8 +118,8 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
   inet_ntop(AF_INET, &answer.addresses[0], numeric, sizeof numeric);
   int error = of_libc(numeric, service, &numeric_hints, result);
   if (error) return error;
-#ifdef __GLIBC__
   // Only glibc frees each item and its name separately, so only its lists can be edited.
+  if (!gnu_get_libc_version) return 0;
   struct addrinfo *last = *result;
   char *full_name = last->ai_canonname ? strdup(answer.name) : NULL;
   if (full_name) {
@@ -122,7 +133,6 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
     inet_ntop(AF_INET, &answer.addresses[index], numeric, sizeof numeric);
     if (of_libc(numeric, service, &numeric_hints, &more) == 0) last->ai_next = more;
   }
-#endif
   return 0;
 }
 

@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
   mkdirSync,
@@ -16,6 +16,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { hostsText } from '../../node/runtime/process/hosts-text.ts';
+import { podHostsPath, writePodPrograms } from '../../node/runtime/process/pod-programs.ts';
 import {
   resolverVariables,
   writeHostsFile,
@@ -95,6 +96,7 @@ describe('with a C compiler', skipFor(noCompiler), () => {
   const DB = 'db.shop.svc.cluster.local';
   const hostsFile = join(root, 'hosts', 'shop');
   const program = join(root, 'look-ups');
+  const source = fileURLToPath(new URL('look-ups.fixture.c', import.meta.url));
   const writeHosts = (address: string) => {
     const entries = ['127.9.0.1', address].flatMap((ip, ordinal) => [
       { address: ip, name: `db-${ordinal}.${DB}` },
@@ -108,7 +110,6 @@ describe('with a C compiler', skipFor(noCompiler), () => {
     (await promisify(execFile)(program, args, { env })).stdout;
 
   beforeAll(async () => {
-    const source = fileURLToPath(new URL('look-ups.fixture.c', import.meta.url));
     execFileSync(compiler, ['-pthread', '-o', program, source]);
     const runs = useCompiler('real', `exec '${compiler}' "$@"`);
     const resolver = await provideResolver(join(root, 'first'));
@@ -116,7 +117,13 @@ describe('with a C compiler', skipFor(noCompiler), () => {
     // A later cluster gets the library from the cache.
     expect(await provideResolver(join(root, 'second'))).toContain(join(root, 'second'));
     expect(runs()).toBe(1);
-    env = resolverVariables({}, { hostsFile, resolver });
+    const programs = join(root, 'programs');
+    const hostAliases = [
+      { ip: '127.9.2.1', hostnames: ['legacy.example', 'db-0.other', 'localhost'] },
+    ];
+    const pod = { hostname: 'web-0', fullyQualifiedName: 'web-0.web.shop.svc.cluster.local' };
+    writePodPrograms(programs, { ...pod, ip: '127.9.2.2', hostAliases, searches: [] }, '');
+    env = resolverVariables({}, { hostsFile, podHostsFile: podHostsPath(programs), resolver });
   });
 
   test('every function finds a pod, also after the program has cleared its environment', async () => {
@@ -136,6 +143,37 @@ describe('with a C compiler', skipFor(noCompiler), () => {
   test('a headless Service has the addresses of all its pods', async () => {
     writeHosts('127.9.0.2');
     expect(await lookUp('db')).toContain(`gethostbyname_r ${DB} 127.9.0.1 127.9.0.2\n`);
+  });
+
+  test("a pod finds its own short name and its hostAliases, which are not in the cluster's DNS", async () => {
+    writeHosts('127.9.0.2');
+    expect(await lookUp('web-0')).toContain(
+      'getaddrinfo web-0.web.shop.svc.cluster.local 127.9.2.2\n',
+    );
+    expect(await lookUp('db-0.other')).toContain('gethostbyname legacy.example 127.9.2.1\n');
+  });
+
+  test.for([
+    ['AddressSanitizer', compiler, '-fsanitize=address'],
+    ['musl', 'musl-gcc', '-O2'],
+  ] as const)(
+    'a program with %s starts, and finds the pods',
+    async ([name, cc, flag], { skip }) => {
+      const built = join(root, name);
+      spawnSync(cc, [flag, '-pthread', '-o', built, source]);
+      if (spawnSync(built, ['localhost']).status !== 0) skip(`no program with ${name} runs here`);
+      writeHosts('127.9.0.2');
+      const { stdout } = await promisify(execFile)(built, ['db'], { env });
+      expect(stdout).toContain(`gethostbyname_r ${DB} 127.9.0.1 127.9.0.2\n`);
+      expect(stdout).toMatch(/^getaddrinfo \S+ 127\.9\.0\.1\b/);
+    },
+  );
+
+  test("a program's own options for AddressSanitizer come last, so they count", () => {
+    const options = { hostsFile, resolver: env['LD_PRELOAD'] };
+    expect(resolverVariables({ ASAN_OPTIONS: 'detect_leaks=0' }, options)['ASAN_OPTIONS']).toBe(
+      'verify_asan_link_order=0:detect_leaks=0',
+    );
   });
 
   test("other names get the C library's own answers, also without a hosts file", async () => {

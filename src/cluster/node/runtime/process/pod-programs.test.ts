@@ -13,6 +13,7 @@ const names = {
   hostname: 'web-0',
   fullyQualifiedName: 'web-0.nginx.default.svc.cluster.local',
   ip: '127.244.0.2',
+  hostAliases: [{ ip: '127.244.9.9', hostnames: ['legacy', 'localhost'] }],
   searches: ['default.svc.cluster.local', 'svc.cluster.local'],
 };
 writePodPrograms(join(dir, 'programs'), names, dns);
@@ -38,4 +39,11 @@ test("getent falls back to the machine for names that the cluster's DNS does not
     `no-such-${hostname()}.invalid`,
   ]);
   expect(missing.status).toBe(2);
+});
+
+test("getent finds the pod's own short name and its hostAliases without the cluster's DNS", () => {
+  writeFileSync(dns, '127.0.0.1:1\n');
+  expect(run('getent', 'hosts', 'web-0')).toBe(`127.244.0.2     ${names.fullyQualifiedName} web-0`);
+  expect(run('getent', 'hosts', 'legacy')).toBe('127.244.9.9     legacy');
+  expect(run('getent', 'hosts', 'localhost')).not.toContain('127.244.9.9');
 });

@@ -30,7 +30,7 @@ import type { ContainerConfig, ContainerRuntime, RuntimeAbilities } from '../run
 import type { ContainerPlan } from '../shim.ts';
 import { holdLoopbackNetwork } from './loopback-network.ts';
 import { pidsWithVariable } from './marked-processes.ts';
-import { writePodPrograms } from './pod-programs.ts';
+import { podHostsPath, writePodPrograms } from './pod-programs.ts';
 import { resolverVariables } from './resolver-variables.ts';
 import { withVolumePaths } from './volume-paths.ts';
 
@@ -121,8 +121,14 @@ function processDriver(options: ProcessRuntimeOptions): RuntimeDriver {
     createCgroups: () => [],
     updateCgroups: () => [],
     prepareContainer(pod, container, dir) {
-      const { hostname, fullyQualifiedName, dns } = pod.config;
-      const names = { hostname, fullyQualifiedName, ip: pod.ip, searches: dns.searches };
+      const { hostname, fullyQualifiedName, hostAliases, dns } = pod.config;
+      const names = {
+        hostname,
+        fullyQualifiedName,
+        hostAliases,
+        ip: pod.ip,
+        searches: dns.searches,
+      };
       writePodPrograms(join(dir, PROGRAMS), names, dnsFile);
       const of = { pod, container, dir };
       return prepare(abilities, of, programConfig(of, container.config.argv, options));
@@ -185,7 +191,8 @@ function programConfig(
   const told = withVolumePaths({ ...config, argv }, root);
   const given = Object.fromEntries(told.env.map(({ name, value }) => [name, value]));
   const hostsFile = join(hostsFolder, pod.config.namespace);
-  const preload = resolverVariables(given, { hostsFile, resolver });
+  const podHostsFile = podHostsPath(join(dir, PROGRAMS));
+  const preload = resolverVariables(given, { hostsFile, podHostsFile, resolver });
   const own = [
     ...Object.entries(preload).map(([name, value]) => ({ name, value })),
     { name: 'PATH', value: `${join(dir, PROGRAMS)}:${searchPath(told)}` },

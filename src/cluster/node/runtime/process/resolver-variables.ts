@@ -32,6 +32,8 @@ type Variables = Readonly<Record<string, string | undefined>>;
 
 interface ResolverOptions {
   readonly hostsFile: string;
+  /** The pod's own names and its `hostAliases`. Only our own resolver reads it. */
+  readonly podHostsFile?: string;
   /** The path of our own resolver, if it could be built. */
   readonly resolver?: string | undefined;
 }
@@ -42,17 +44,26 @@ interface ResolverOptions {
  */
 export function resolverVariables(
   own: Variables,
-  { hostsFile, resolver }: ResolverOptions,
+  { hostsFile, podHostsFile, resolver }: ResolverOptions,
 ): Record<string, string> {
   const library = resolver !== undefined && existsSync(resolver) ? resolver : findNssWrapper();
   if (library === undefined || own['NSS_WRAPPER_HOSTS'] !== undefined) return {};
-  const preload = [own['LD_PRELOAD'], library].filter(Boolean).join(':');
-  if (library === resolver) return { LD_PRELOAD: preload, ORDINAL_HOSTS_FILE: hostsFile };
+  const preload = {
+    LD_PRELOAD: [own['LD_PRELOAD'], library].filter(Boolean).join(':'),
+    // AddressSanitizer otherwise ends a program in which another library is loaded before it.
+    ASAN_OPTIONS: ['verify_asan_link_order=0', own['ASAN_OPTIONS']].filter(Boolean).join(':'),
+  };
+  if (library === resolver) {
+    const ofPod = podHostsFile !== undefined && { ORDINAL_POD_HOSTS_FILE: podHostsFile };
+    return { ...preload, ORDINAL_HOSTS_FILE: hostsFile, ...ofPod };
+  }
   // The namespace may be too new for a file, and libnss_wrapper complains of a missing one.
   if (!existsSync(hostsFile))
     writeHostsFile(hostsFile, hostsText([], { machineHosts: readTextOrEmpty('/etc/hosts') }));
   return {
-    LD_PRELOAD: preload,
+    ...preload,
+    // AddressSanitizer also rejects the way in which this library opens the C library by default.
+    NSS_WRAPPER_DISABLE_DEEPBIND: '1',
     NSS_WRAPPER_HOSTS: hostsFile,
     // Its hash table does not grow.
     NSS_WRAPPER_MAX_HOSTENTS: String(2 * NAMES_MAX),
