@@ -5,6 +5,7 @@ import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
 import { VERSION } from '../core/base/version.ts';
 import { withLocalInvocation } from '../core/shell/printed-commands.ts';
+import { messageText } from '../core/shell/terminal-message.ts';
 import { forChosenCluster, rememberChosenCluster } from './chosen-cluster.ts';
 import { addExamples } from './examples-in-help.ts';
 import { answerTo, isMeantForKubectl } from './other-words.ts';
@@ -35,6 +36,7 @@ export async function runCommandLine(
   const called = commands.find((command) => command.name() === process.argv[2]);
   if (called?.options.some(({ long }) => long === '--version')) program.enablePositionalOptions();
 
+  formatUsageErrors(program);
   addExamples(program);
   rememberChosenCluster(program);
   // Keeps the process alive until the command calls process.exit(). A command may wait only on
@@ -64,17 +66,25 @@ function withCommandFirst(words: readonly string[]): string[] {
     : [...words];
 }
 
-/** The message with its next step and its code, and a line break. */
+/** The message with its next step and its code, and a line break, for standard error. */
 export function errorText(error: unknown): string {
-  const action = error instanceof OrdinalError ? error.action : undefined;
-  const hint =
-    action === undefined
-      ? ''
-      : ` (${withLocalInvocation(forChosenCluster(action).replace(/\.$/, ''))})`;
-  const code = error instanceof OrdinalError ? ` [${error.code}]` : '';
-  const text = `ordinal: ${forChosenCluster(errorMessage(error))}${hint}${code}\n${policyNote(errorMessage(error))}`;
+  const { action, code } = error instanceof OrdinalError ? error : ({} as Partial<OrdinalError>);
   // The message may quote a name from a manifest, which must not control the terminal.
-  return text.split(/\r?\n/).map(terminalLine).join('\n');
+  const safe = (text: string) => text.split(/\r?\n/).map(terminalLine).join('\n');
+  const cause = safe(`ordinal: ${forChosenCluster(errorMessage(error))}`);
+  const remedy = action && safe(withLocalInvocation(forChosenCluster(action).replace(/\.$/, '')));
+  return messageText({ cause, remedy, code }) + policyNote(errorMessage(error));
+}
+
+/** Commander's own errors. It prints a suggestion in parentheses on a second line. */
+function formatUsageErrors(command: Command): void {
+  command.configureOutput({
+    outputError(text, write) {
+      const [, cause = '', remedy] = /^(.*?)(?:\n\((.*)\))?\n?$/s.exec(text) ?? [];
+      write(process.stderr.isTTY ? messageText({ cause, remedy }) : text);
+    },
+  });
+  for (const subcommand of command.commands) formatUsageErrors(subcommand);
 }
 
 /**

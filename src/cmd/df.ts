@@ -15,6 +15,7 @@ import { errorMessage } from '../core/base/errors.ts';
 import type { Client } from '../core/client/client.ts';
 import { mountedClaims, readNodeSummary, type NodeSummary } from '../core/client/node-summary.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
+import { printMessage } from '../core/shell/terminal-message.ts';
 import { textTable } from './text-table.ts';
 
 export interface DfOptions extends ClusterOptions {
@@ -50,9 +51,7 @@ export async function readNodeSummaries(client: Client): Promise<NodeSummary[]> 
     try {
       return [await readNodeSummary(client, nameOf(node))];
     } catch (error) {
-      process.stderr.write(
-        `cannot read the volume usage of node ${nameOf(node)}: ${errorMessage(error)}\n`,
-      );
+      printMessage(`cannot read the volume usage of node ${nameOf(node)}: ${errorMessage(error)}`);
       return [];
     }
   });

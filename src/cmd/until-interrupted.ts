@@ -1,5 +1,6 @@
 // Ctrl-C, SIGTERM and SIGHUP let a command clean up. A second Ctrl-C or SIGTERM ends it at once.
 import { OrdinalError } from '../core/base/errors.ts';
+import { printMessage } from '../core/shell/terminal-message.ts';
 import { forChosenCluster } from './chosen-cluster.ts';
 
 export function untilInterrupted(): AbortSignal {
@@ -15,4 +16,4 @@ export function untilInterrupted(): AbortSignal {
 
 /** Prints a warning, and lets the command continue. */
 export const warn = (message: string): void =>
-  void process.stderr.write(`ordinal: ${forChosenCluster(message)}\n`);
+  printMessage(`ordinal: ${forChosenCluster(message)}`);

@@ -7,7 +7,8 @@ import { sourceFiles } from '../support/source-files.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 
 const INTRODUCTION = `When a command fails, it prints what failed, the next step in parentheses, and
-an error code in brackets. Codes are stable, so scripts can rely on them; the wording of messages
+an error code in brackets. In a terminal, the next step is on lines of its own, after \`hint:\`.
+Codes are stable, so scripts can rely on them; the wording of messages
 can change. The library throws an \`OrdinalError\` with the same \`code\`, and the next step in
 \`action\`. A request that the API server rejects throws a \`StatusError\` instead, which has the HTTP
 status and reason that Kubernetes uses.

@@ -9,6 +9,7 @@ import {
 import { openImages } from '../../cluster/host/image/place-images.ts';
 import { familiarReference, parseImageReference } from '../../cluster/node/image/reference.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { printMessage } from '../../core/shell/terminal-message.ts';
 import { printStartMessage } from '../first-line.ts';
 import { shortId } from './image-list.ts';
 import { interruptible } from './image-pull.ts';
@@ -48,7 +49,7 @@ function report({ image, names, isOld }: ImageLoadResult): void {
     isOld ? `${what} is already present (${about})\n` : `loaded ${what} (${about})\n`,
   );
   if (image.references.length > 0) return;
-  process.stderr.write(
-    'ordinal: pods cannot refer to an image without a name; load it again with --tag NAME\n',
+  printMessage(
+    'ordinal: pods cannot refer to an image without a name; load it again with --tag NAME',
   );
 }

@@ -10,6 +10,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { parseObjectArguments } from '../../core/client/object-words.ts';
+import { printMessage } from '../../core/shell/terminal-message.ts';
 import { manifestText } from '../../operator/framework/manifest-text.ts';
 import { templateAtRevision } from '../../statefulset/controller/plan/revisions.ts';
 import { verifiedRolloutState } from '../../statefulset/rollout/checked-state.ts';
@@ -105,8 +106,7 @@ function targetOf(
     resource: named.resource as ResourceDefinition<AnySet>,
     name: named.name,
     signal: AbortSignal.timeout(Math.min(Math.ceil(options.timeout), TIMEOUT_MS_MAX)),
-    warn: (message) =>
-      process.stderr.write(`warning: ${terminalLine(forChosenCluster(message))}\n`),
+    warn: (message) => printMessage(`warning: ${terminalLine(forChosenCluster(message))}`),
     async review(live, wanted) {
       const { reviewChange } = await import('../../tools/apply/review-change.ts');
       const settings = { clock: systemClock, writeStep: stepWriter(options) };

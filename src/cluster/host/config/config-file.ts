@@ -6,6 +6,7 @@ import { decodeTextFile } from '../../../core/api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { readUpTo } from '../../../core/base/read-up-to.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import type { ClusterLayout } from '../../embedded/layout.ts';
 import type { UpOptions } from '../lifecycle/up-options.ts';
 import { readConfig } from './read-config.ts';
@@ -39,7 +40,7 @@ export function optionsOfFile(path: string, given: Set<string>): Partial<UpOptio
     .filter((folder) => !existsSync(folder))
     .map((folder) => `the directory ${folder} to mount does not exist yet`);
   for (const note of [...notes, ...absent, ...privilegedPorts(options.layout)])
-    process.stderr.write(`ordinal: ${note}\n`);
+    printMessage(`ordinal: ${note}`);
   const taken = Object.entries(options).filter(
     ([name, value]) => !given.has(name) && (value !== undefined || OF_THE_FILE.includes(name)),
   );

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { VERSION } from '../../../core/base/version.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import {
   tryEngineCommand,
   exitCodeOf,
@@ -38,8 +39,8 @@ export async function ensureImage(engine: ContainerEngine, recipe: ImageRecipe):
   // Images named `localhost/…` are never pulled from a remote registry.
   const tag = `localhost/ordinal:${VERSION}-${hash.digest('hex').slice(0, 12)}`;
   if ((await tryEngineCommand(engine, ['image', 'inspect', tag])).isDone) return tag;
-  process.stderr.write(
-    `ordinal: building the cluster image in ${engine.command}; this is needed only once\n`,
+  printMessage(
+    `ordinal: building the cluster image in ${engine.command}; this is needed only once`,
   );
   await buildImage(engine, recipe, tag);
   return tag;

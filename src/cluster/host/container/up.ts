@@ -12,6 +12,7 @@ import {
   ENTRY_SCRIPT_PATH,
   PACKAGE_ROOT,
 } from '../../../core/shell/printed-commands.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { existingReservedNames } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
@@ -218,8 +219,8 @@ async function connect(
   rememberDataDirectory(directory.root);
   if (runtime === 'process' && options.runtime !== 'process') {
     const logs = ordinalCommand('logs', ...clusterLocationArguments(directory.root));
-    process.stderr.write(
-      `ordinal: pods run as plain processes, without images; for the reason, run: ${logs}\n`,
+    printMessage(
+      `ordinal: pods run as plain processes, without images; for the reason, run: ${logs}`,
     );
   }
   const where = { engine: engine.command, container: record.name };
@@ -249,8 +250,8 @@ async function ensureCarrier(directory: DataDirectory): Promise<void> {
     if (readForwardedPorts(directory)) return;
     await sleep(systemClock, POLL_MS);
   }
-  process.stderr.write(
-    'ordinal: node ports are not forwarded to this machine; run `ordinal up` again to retry\n',
+  printMessage(
+    'ordinal: node ports are not forwarded to this machine; run `ordinal up` again to retry',
   );
 }
 

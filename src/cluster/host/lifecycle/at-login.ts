@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { ordinalCommand, ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
 import { isOwnedBySudoCaller, rootHomeDirectory } from '../directory/sudo-caller.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
@@ -82,7 +83,7 @@ function startAtLogin(directory: DataDirectory): boolean {
   return before === '';
 }
 
-const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
+const say = (text: string) => printMessage(`ordinal: ${text}`);
 
 /** Removes the login service. Returns true if there was one. */
 export function removeLoginService(directory: DataDirectory): boolean {

@@ -3,6 +3,7 @@
 // once.
 import { existsSync } from 'node:fs';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
 
@@ -67,6 +68,5 @@ export async function uninstallContexts(directory: DataDirectory): Promise<void>
 }
 
 function say(what: string, { message, action }: OrdinalError): void {
-  const hint = action === undefined ? '' : ` (${action})`;
-  process.stderr.write(`ordinal: ${what}: ${message}${hint}\n`);
+  printMessage(`ordinal: ${what}: ${message}`, action);
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { ordinalCommand, shell } from '../../../core/shell/printed-commands.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
 import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
@@ -89,9 +90,7 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
   if (!isRestart) await uninstallContexts(directory);
   unshareFromSudoCaller(directory);
   if (!isRestart && removeLoginService(directory) && !wipe) {
-    process.stderr.write(
-      'ordinal: the cluster will not start at login until you run `ordinal up` again\n',
-    );
+    printMessage('ordinal: the cluster will not start at login until you run `ordinal up` again');
   }
   if (wipe) {
     await announceVolumes(directory);
@@ -112,7 +111,7 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
 async function announceVolumes(directory: DataDirectory): Promise<void> {
   const { describeVolumes } = await import('./stored-volumes.ts');
   const volumes = await describeVolumes(directory);
-  if (volumes !== undefined) process.stderr.write(`ordinal: deleting ${volumes}\n`);
+  if (volumes !== undefined) printMessage(`ordinal: deleting ${volumes}`);
 }
 
 /**
@@ -147,8 +146,8 @@ async function stopServer(
   else if (!stopping) signalProcess(server, 'SIGTERM');
   const place = clusterLocationArguments(directory.root);
   process.once('SIGINT', () => {
-    process.stderr.write(
-      `ordinal: the cluster continues to stop in the background; see ${ordinalCommand('status', ...place)}\n`,
+    printMessage(
+      `ordinal: the cluster continues to stop in the background; see ${ordinalCommand('status', ...place)}`,
     );
     process.exit(130);
   });
@@ -161,9 +160,7 @@ async function stopServer(
       deadlineMs = Math.max(deadlineMs, monotonicMs(systemClock) + leftMs + STOP_MS_MAX);
       const hurry = ordinalCommand('down', '--now', ...place);
       if (!isSaid)
-        process.stderr.write(
-          `ordinal: ${describeWaiting(pods)}; to kill them now, run: ${hurry}\n`,
-        );
+        printMessage(`ordinal: ${describeWaiting(pods)}; to kill them now, run: ${hurry}`);
       isSaid = true;
     }
     if (monotonicMs(systemClock) > deadlineMs) {

@@ -4,6 +4,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { writeRecord } from '../../node/runtime/disk-record.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { readServerRecord, type MachinePorts } from '../directory/server-record.ts';
@@ -84,9 +85,7 @@ export function rememberStart(
   try {
     writeRecord(directory.lastFile, { options: Object.fromEntries(kept), ...ports, seen });
   } catch (error) {
-    process.stderr.write(
-      `ordinal: cannot save the options for the next start: ${errorMessage(error)}\n`,
-    );
+    printMessage(`ordinal: cannot save the options for the next start: ${errorMessage(error)}`);
   }
 }
 

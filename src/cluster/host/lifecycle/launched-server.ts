@@ -2,6 +2,7 @@
 // after it exits.
 import type { ChildProcess } from 'node:child_process';
 import { INTERRUPTED, onStopSignal } from '../../../core/base/until-stopped.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { readServerRecord } from '../directory/server-record.ts';
 import { removeUnusedNamespace } from '../directory/unused-namespace.ts';
@@ -42,8 +43,8 @@ export async function launchServer(
   const signals = onStopSignal(
     () => {
       isAsked = true;
-      process.stderr.write(
-        'ordinal: the cluster will stop as soon as it has started (press Ctrl-C again to exit now)\n',
+      printMessage(
+        'ordinal: the cluster will stop as soon as it has started (press Ctrl-C again to exit now)',
       );
     },
     () => {

@@ -2,6 +2,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { readServerRecord } from '../directory/server-record.ts';
 import { assertNotRootCluster } from './root-cluster.ts';
@@ -25,7 +26,7 @@ export async function logs({ dataDir, follow, tail }: LogsOptions): Promise<numb
     descriptor = openSync(directory.logFile, 'r');
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOENT') throw error;
-    process.stderr.write(`ordinal: there is no log in ${directory.root}\n`);
+    printMessage(`ordinal: there is no log in ${directory.root}`);
     return 1;
   }
   explainTerminal(directory);
@@ -44,9 +45,7 @@ export async function logs({ dataDir, follow, tail }: LogsOptions): Promise<numb
 function explainTerminal(directory: DataDirectory): void {
   const found = readServerRecord(directory);
   if (!found?.alive || found.record.options?.['detach'] !== false) return;
-  process.stderr.write(
-    'ordinal: the running server logs to its terminal; this log is from earlier runs\n',
-  );
+  printMessage('ordinal: the running server logs to its terminal; this log is from earlier runs');
 }
 
 /** Prints the file from `position`, and resolves with the end offset. */

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { crypto } from '../../../core/base/late-builtins.ts';
 import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import {
   createDataDirectory,
   dataDirectory,
@@ -67,7 +68,7 @@ export async function shareWithSudoCaller(
     return seen;
   } catch (error) {
     const why = errorMessage(error);
-    process.stderr.write(`ordinal: the user who ran sudo cannot use the cluster: ${why}\n`);
+    printMessage(`ordinal: the user who ran sudo cannot use the cluster: ${why}`);
     return undefined;
   }
 }

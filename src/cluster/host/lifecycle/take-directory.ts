@@ -5,6 +5,7 @@ import { OrdinalError, systemErrorCode, errorMessage } from '../../../core/base/
 import { crypto } from '../../../core/base/late-builtins.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { acquireDirectory, type HeldDirectory } from '../directory/directory-owner.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
@@ -30,7 +31,7 @@ export async function takeDirectory(
   directory: DataDirectory,
   { takeOver = false }: { takeOver?: boolean } = {},
 ): Promise<ServerOrDirectory> {
-  const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
+  const say = (text: string) => printMessage(`ordinal: ${text}`);
   // Reading a UUID from the kernel is faster than loading node:crypto.
   const id = readTextOrEmpty('/proc/sys/kernel/random/uuid').trim() || crypto().randomUUID();
   const options = { clock: systemClock, id, takeOver, onWait: say };

@@ -4,6 +4,7 @@ import type { LogLevel } from '../../../core/base/console-logger.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import type { RuntimeChoice } from '../lifecycle/serve-options.ts';
@@ -39,7 +40,7 @@ export async function chooseRuntime(
   if (output === 'json') logger.warn('pods run as plain processes', { reason: why, remedy });
   else if (logLevel !== 'error' && logLevel !== 'silent') {
     const what = 'pods run as plain processes of this machine, without images';
-    process.stderr.write(`ordinal: ${what}: ${why}\nto fix this: ${remedy}\n`);
+    printMessage(`ordinal: ${what}: ${why}\nto fix this: ${remedy}`);
   }
   return { name: 'process' };
 }
