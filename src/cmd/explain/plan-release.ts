@@ -1,12 +1,17 @@
 // `ordinal plan --release`: what upgrading an installed Helm release to a chart would do.
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
+import { releaseRecordSelector } from '../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { configMaps, secrets as secretResource } from '../../core/api/resources.ts';
+import { decodeHelmRecord } from '../../core/archive/helm-record.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { redact } from '../../tools/catalog/plan/hide-secrets.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../../tools/explain/forecast.ts';
+import { withHelmConflicts } from '../../tools/explain/helm-conflicts.ts';
 import { isHook } from '../../tools/lint/plan/application.ts';
 import type { UpgradeEffect } from '../../tools/lint/plan/effect/effect.ts';
+import { RECENT_HELM } from '../../tools/lint/plan/effect/helm-versions.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
 import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
 import { identityOf } from '../../tools/lint/plan/object-names.ts';
@@ -59,24 +64,42 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
       (object) =>
         !isHook(object) && !staying.has(identityOf(object)) && live.has(identityOf(object)),
     );
-    const forecasts = await forecast(cluster.client, wanted.map(managed), {
+    const manifests = wanted.map(managed);
+    const forecasts = await forecast(cluster.client, manifests, {
       ...options,
       appliedOf,
       given,
       pruned: dropped.filter((object) => leavingOf(object, effect).change === 'delete'),
     });
     const leaving = dropped.map((object) => leavingOf(object, effect));
+    const shown = forecasts.map((one) => ({
+      ...withStepsOf(printed, one),
+      fields: hidden(one.fields, secrets),
+    }));
+    // Helm 3 always merges on the client.
+    const [major] = result.change.renders.helmVersion ?? RECENT_HELM;
+    const isOnServer = major >= 4 && (await wasAppliedOnServer(cluster, current.release));
     return {
       result: { ...result, findings: withForecastDeletions(result, forecasts, setting.accepted) },
-      forecasts: forecasts.map((one) => ({
-        ...withStepsOf(printed, one),
-        fields: hidden(one.fields, secrets),
-      })),
+      forecasts: isOnServer ? await withHelmConflicts(cluster.client, shown, manifests) : shown,
       leaving,
     };
   } finally {
     folder.remove();
   }
+}
+
+/** Helm 4 keeps the method of the newest revision. */
+async function wasAppliedOnServer({ client, namespace }: OpenCluster, release: string) {
+  const isSecret = !/^configmaps?$/.test(process.env['HELM_DRIVER'] ?? '');
+  const selection = { namespace, labelSelector: releaseRecordSelector(release) };
+  const { items } = isSecret
+    ? await client.resource(secretResource).list(selection)
+    : await client.resource(configMaps).list(selection);
+  const versionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
+  const [newest] = [...items].sort((left, right) => versionOf(right) - versionOf(left));
+  const record = newest?.data?.['release'];
+  return record !== undefined && decodeHelmRecord(record, { isSecret }).apply_method === 'ssa';
 }
 
 /** Refers to the findings whose commands the forecast assumes. Without any, a refusal is final. */

@@ -8,6 +8,7 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
+import type { ReleaseForecast } from '../../tools/explain/helm-conflicts.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { InvalidManifestError } from '../../tools/lint/invalid-manifest-error.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
@@ -63,8 +64,8 @@ export async function runPlan(command: Command): Promise<number> {
   return leaving.length === 0 && forecasts.every(({ change }) => change === 'none') ? 0 : 2;
 }
 
-const isInvalid = ({ change, immutable = [] }: Forecast) =>
-  change === 'refused' && immutable.length === 0;
+const isInvalid = ({ change, immutable = [], conflicts }: ReleaseForecast) =>
+  change === 'refused' && immutable.length === 0 && !conflicts;
 
 async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]) {
   const manifests = await manifestsOf(flags);

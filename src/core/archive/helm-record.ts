@@ -6,6 +6,8 @@ export interface HelmRecord {
   readonly hooks?: readonly { readonly manifest: string }[];
   /** The values that the user has given. */
   readonly config?: unknown;
+  /** `ssa` if Helm 4 has applied this revision on the server, as it then does with the next. */
+  readonly apply_method?: string;
 }
 
 /** The size limit of a decompressed record. The compressed record has at most 1 MiB. */
