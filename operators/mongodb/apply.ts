@@ -22,6 +22,7 @@ import {
   namespaceOf,
   ROLE_LABEL,
   SUPPORTED_FCVS,
+  unresolvedHostText,
 } from './names.ts';
 import { buildService, buildMongodbSet } from './objects.ts';
 import type { MongoDBContext, MemberSessions } from './observe.ts';
@@ -153,7 +154,11 @@ export async function runAction(
   const run = sessions.get(ordinal);
   if (!run) throw new Error(`there is no connection to member ${ordinal}`);
   if (ordinal === primaryOf(facts)?.ordinal) await pinDefaultWriteConcern(run);
-  await run(command);
+  await run(command).catch((error: Error) => {
+    // mongod has found itself under none of the host names of the configuration.
+    if (!error.message.includes('maps to this node')) throw error;
+    throw new Error(unresolvedHostText(facts.mongodb, ordinal), { cause: error });
+  });
 }
 
 /**

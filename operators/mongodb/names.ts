@@ -61,3 +61,9 @@ export function ordinalOfHost(mongodb: MongoDB, host: string): number | undefine
   const ordinal = Number(/^[^.]*-(\d{1,3})\./.exec(host)?.[1]);
   return hostOf(mongodb, ordinal) === host ? ordinal : undefined;
 }
+
+/** For a member that does not find itself under the name that the replica set has for it. */
+export const unresolvedHostText = (mongodb: MongoDB, ordinal: number) =>
+  `${podName(mongodb, ordinal)} cannot resolve its name ${hostOf(mongodb, ordinal).split(':')[0]}. ` +
+  `Check that spec.clusterDomain, which is ${mongodb.spec.clusterDomain}, is the DNS domain of this cluster. ` +
+  'To change it, delete the MongoDB, which keeps its PVCs, and create it again';

@@ -10,6 +10,7 @@ import {
   ordinalOfHost,
   podName,
   REPLICA_SET_NAME,
+  unresolvedHostText,
 } from './names.ts';
 import {
   membersByLastWrite,
@@ -90,7 +91,15 @@ function planRepair(
   lost: { config: ReplicaSetConfig; count: string },
 ): ReconcileStep {
   const { mongodb, reports } = facts;
-  const message = `${lost.count}. The replica set recovers when a majority is back`;
+  // A member that the configuration lists is REMOVED only if its name does not lead to itself.
+  const [stranger] =
+    [...reports].find(
+      ([ordinal, { state, config }]) =>
+        state === 'REMOVED' &&
+        config?.members.some(({ host }) => host === hostOf(mongodb, ordinal)),
+    ) ?? [];
+  const cause = stranger === undefined ? '' : `. ${unresolvedHostText(mongodb, stranger)}`;
+  const message = `${lost.count}${cause}. The replica set recovers when a majority is back`;
   const action = forcedReconfiguration(facts);
   if (!action) return { reason: 'NoMajority', message, needsHelp: true };
 

@@ -369,3 +369,11 @@ test('a member that has fallen off the oplog is reported as ResyncRequired, with
     /^ResyncRequired: shop-2 cannot catch up.*: kubectl delete -n ns pvc\/data-shop-2 pod\/shop-2$/,
   );
 });
+
+test('members that do not find themselves under their names lead to spec.clusterDomain', () => {
+  const messageOf = (states: Record<number, string>) => plan(factsOf({ states }))?.message;
+  expect(messageOf({ 0: 'REMOVED', 1: 'REMOVED', 2: 'REMOVED' })).toContain(
+    'cannot resolve its name shop-0.shop.ns.svc.cluster.local. Check that spec.clusterDomain',
+  );
+  expect(messageOf({ 0: 'SECONDARY', 1: DOWN, 2: DOWN })).not.toContain('clusterDomain');
+});
