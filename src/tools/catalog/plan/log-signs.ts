@@ -6,6 +6,7 @@ export interface LoggedCause extends Omit<LogPattern, 'advice'> {
   readonly advice: string;
 }
 
+/** Each advice begins with the repair. What only prevents the next failure comes after it. */
 function usualAdvice({ cause }: LogPattern, { versions, members }: Database): string {
   switch (cause) {
     case 'version':
@@ -13,7 +14,7 @@ function usualAdvice({ cause }: LogPattern, { versions, members }: Database): st
     case 'owner':
       return 'The files on the volume belong to another user. Set runAsUser back, or change their owner with chown in an init container; fsGroup changes only their group.';
     case 'mode':
-      return 'fsGroup makes the volume group-writable at each start, which the server rejects. Set fsGroupChangePolicy: OnRootMismatch, or correct the mode in the entry point.';
+      return 'fsGroup has made the files group-writable, which the server rejects. Repair the mode with chmod in an init container or in the entry point: chmod 700 for a data directory, and chmod 600 for a file. Keep that step, or then set fsGroupChangePolicy: OnRootMismatch, which repairs nothing, and protects only what is below the root of the volume.';
     default:
       return `Too few members are running for a quorum. After a scale-down, scale up again. ${members?.advice ?? ''}`.trim();
   }

@@ -33,13 +33,13 @@ export const ETCD: Database = {
       cause: 'membership',
       after: ['empty-disk', 'old-disk'],
       advice:
-        'The cluster still knows the member with its old data. When the volume is empty or stale, let the entry point remove the member from the cluster and add it again.',
+        'The cluster still knows the member with its old data. While the others have a quorum, run etcdctl member remove and etcdctl member add for it on one of them, and start it with an empty data directory and --initial-cluster-state=existing. For the next time, let the entry point remove the member from the cluster and add it again when the volume is empty or stale.',
     },
     {
       sign: /(permanently|has been) removed from the cluster|member.* removed/i,
       cause: 'membership',
       advice:
-        'The member has left the cluster, and starts again on its old PVC. Let it leave only on a scale-down, and then let it discard its data or set persistentVolumeClaimRetentionPolicy.whenScaled: Delete.',
+        'The member has left the cluster, and starts again on its old PVC. While the others have a quorum, run etcdctl member add for it on one of them, and start it with an empty data directory and --initial-cluster-state=existing. For the next time, let it leave only on a scale-down, and then let it discard its data or set persistentVolumeClaimRetentionPolicy.whenScaled: Delete.',
     },
     { sign: /etcdserver: no leader|RAFT NO LEADER|is starting a new election/, cause: 'quorum' },
   ],

@@ -86,7 +86,7 @@ export const MYSQL = {
       sign: /safe_to_bootstrap|failed to reach primary view|No nodes coming from prim view/i,
       cause: 'membership',
       advice:
-        'All members were down, and none may bootstrap the Galera cluster again. Let the entry point find the member with the highest sequence number and bootstrap from it, or use an operator that does. After a crash, grastate.dat has -1, and `mariadbd --wsrep-recover` (or `mysqld --wsrep-recover`) prints the number.',
+        'All members were down, and none may bootstrap the Galera cluster again. Find the member with the highest sequence number, set safe_to_bootstrap: 1 in its grastate.dat, and start it once with --wsrep-new-cluster. After a crash, grastate.dat has -1, and `mariadbd --wsrep-recover` (or `mysqld --wsrep-recover`) prints the number. For the next time, let the entry point do that, or use an operator that does.',
     },
   ],
   operators: [

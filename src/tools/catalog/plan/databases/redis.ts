@@ -44,7 +44,7 @@ export const REDIS = {
       cause: 'membership',
       after: ['stop-all', 'restore', 'reinstall'],
       advice:
-        'The members of a Redis cluster remember each other by IP address, and all addresses have changed. Update nodes.conf or repeat CLUSTER MEET when a member starts.',
+        'The members of a Redis cluster remember each other by IP address, and all addresses have changed. On each member, run CLUSTER MEET with the present address of each other one. For the next time, update nodes.conf or repeat CLUSTER MEET when a member starts.',
     },
   ],
   otherKinds: /^Redis(Cluster|Replication|Failover)?\./,
