@@ -21,7 +21,10 @@ function formatExplanation(explanation: Explanation, nowMs: number): string {
   const place = namespace === '' ? '' : ` in ${namespace}`;
   const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);
   // The changes of a stopped set may be waiting for its start.
-  const end = isQuiet && summary !== 'stopped' ? '; nothing is pending' : '';
+  const mayRefuse =
+    object.startsWith('Service/') &&
+    explanation.notes?.some((note) => note.startsWith('warning: '));
+  const end = isQuiet && summary !== 'stopped' && !mayRefuse ? '; nothing is pending' : '';
   const lines = [`${object.toLowerCase()}${place}: ${summary}${end}`];
   lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
   for (const note of explanation.notes ?? []) lines.push(`  ${noteLine(note)}`);

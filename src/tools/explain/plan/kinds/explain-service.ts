@@ -1,5 +1,4 @@
 // Explains why connections to a Service reach no pod.
-import { targetPortOf } from '../../../../cluster/controllers/endpointslice/plan/service-endpoints.ts';
 import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type {
   Pod,
@@ -23,6 +22,7 @@ import {
 import { kubectl, plainKubectl, patchCommand, whyCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { explainPolicies } from '../network/explain-policies.ts';
+import { declaresTarget, warningsOfMixedBackends } from '../network/mixed-backends.ts';
 import { portText } from '../pods/failed-probe.ts';
 import { explainPods } from '../pods/owned-pods.ts';
 import {
@@ -66,7 +66,11 @@ export function explainService(service: Service, facts: ClusterFacts): DerivedEx
       ...own,
     ],
     works: isServed && hasPort && !policies.stopsAll,
-    notes: [...policies.notes, ...(isServed ? unreadyNote(pods, ready) : [])],
+    notes: [
+      ...warningsOfMixedBackends(service, pods),
+      ...policies.notes,
+      ...(isServed ? unreadyNote(pods, ready) : []),
+    ],
   });
 }
 
@@ -248,16 +252,8 @@ function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]):
   const target = port.targetPort ?? port.port;
   const isNumber = typeof target === 'number';
   const protocol = port.protocol ?? 'TCP';
-  const leadsThere = (pod: Pod) => {
-    const number = targetPortOf(port, pod);
-    const named = containerAndSidecarPorts(pod);
-    if (!isNumber) return number !== undefined;
-    const isIt = named.some(
-      (containerPort) =>
-        containerPort.containerPort === number && (containerPort.protocol ?? 'TCP') === protocol,
-    );
-    return isIt || named.length === 0;
-  };
+  const leadsThere = (pod: Pod) =>
+    declaresTarget(port, pod) || (isNumber && containerAndSidecarPorts(pod).length === 0);
   if (pods.some(leadsThere)) return [];
   const named = pods.flatMap((pod) => containerAndSidecarPorts(pod));
   const texts = [...new Set(named.map(portText))];

@@ -3,6 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { logKey, type ClusterFacts } from '../facts.ts';
 import { probeFailure } from '../pods/failed-probe.ts';
+import type { Reason } from '../reason.ts';
 
 /** How the resolvers of C, Go, Java, Node.js, BusyBox and the databases report an unknown name. */
 const FAILED_LOOKUP =
@@ -43,4 +44,21 @@ export function notesOnWrongNames(pods: readonly Pod[], facts: ClusterFacts): st
       }),
   );
   return [...new Set(notes)];
+}
+
+/** With `hostNetwork`, the default `dnsPolicy` gives a pod the node's DNS and not the cluster's. */
+export function missesClusterDns(pod: Pod, facts: ClusterFacts): boolean {
+  const { hostNetwork, dnsPolicy = 'ClusterFirst' } = pod.spec ?? {};
+  const usesNodeDns = hostNetwork === true && ['ClusterFirst', 'Default'].includes(dnsPolicy);
+  return usesNodeDns && failedLookupsOf(pod, facts).length > 0;
+}
+
+/** Puts `dnsPolicy` before the other remedies for a pod that misses the cluster's DNS. */
+export function withDnsPolicyStep(pod: Pod, reasons: Reason[], facts: ClusterFacts): Reason[] {
+  const [first, ...others] = reasons;
+  if (!first || !missesClusterDns(pod, facts)) return reasons;
+  const how =
+    'a look-up has failed, and with hostNetwork the pod uses the DNS of its node, which lacks the names ' +
+    'of Services and pods. If it needs those, set dnsPolicy: ClusterFirstWithHostNet';
+  return [{ ...first, opens: [{ how, commands: [] }, ...first.opens] }, ...others];
 }

@@ -11,6 +11,7 @@ import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
 import { kubectl, logsCommand } from '../command.ts';
 import { logKey, newestWarning, type ClusterFacts } from '../facts.ts';
+import { missesClusterDns } from '../network/failed-lookups.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { explainFullClaims, NO_SPACE, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
 import { deniedClaimPath, ownerAdvice } from './denied-files.ts';
@@ -193,7 +194,10 @@ export function mayHaveRejectedData(
   }
   const said = outputOf(pod, status, facts);
   const { cause = 'version' } = loggedCause(pod, status, said) ?? {};
-  const isOutside = NOT_EXECUTABLE.test(said) || OUTSIDE.some(([pattern]) => pattern.test(said));
+  const isOutside =
+    missesClusterDns(pod, facts) ||
+    NOT_EXECUTABLE.test(said) ||
+    OUTSIDE.some(([pattern]) => pattern.test(said));
   return cause === 'version' && !isOutside && !killingProbe(pod, status, facts);
 }
 

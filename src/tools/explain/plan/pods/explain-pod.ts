@@ -10,6 +10,7 @@ import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-s
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { kubectl, removeFinalizersCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { withDnsPolicyStep } from '../network/failed-lookups.ts';
 import { makeReason, type MemberState, type Reason } from '../reason.ts';
 import { explainClaim } from '../volumes/explain-claim.ts';
 import { explainFullClaims } from '../volumes/explain-full-volume.ts';
@@ -63,9 +64,14 @@ export function explainPod(pod: Pod, facts: ClusterFacts): Reason[] {
   const ofClaims = (some: typeof claims) =>
     some.flatMap((claim) => explainClaim(claim, facts) ?? []);
   if (isRunningReady(pod))
-    return [faults, explainEviction(pod, facts) ?? [], ofClaims(claims)].flat();
+    return [
+      withDnsPolicyStep(pod, faults, facts),
+      explainEviction(pod, facts) ?? [],
+      ofClaims(claims),
+    ].flat();
   // A pod that does not run holds its deleted PVCs too, and replacing it would lose their data.
-  return [...faults, ...explainContainers(pod, facts), ...ofClaims(claims.filter(isTerminating))];
+  const own = withDnsPolicyStep(pod, [...faults, ...explainContainers(pod, facts)], facts);
+  return [...own, ...ofClaims(claims.filter(isTerminating))];
 }
 
 /** The time a kubelet needs to clean up and report after the last container has exited. */
