@@ -35,6 +35,7 @@ import { podDirectories } from '../node/pod-directories.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
 import { diskHoldersOf } from '../node/volume/disk-holders.ts';
 import { dropMemoryVolumes } from '../node/volume/drop-memory-volumes.ts';
+import { SharedFolders } from '../node/volume/shared-folders.ts';
 import type { VolumeDisks } from '../node/volume/volume-disks.ts';
 import { linkedVolumes } from '../node/volume/volume-users.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
@@ -353,6 +354,7 @@ export async function createMachines(
   const { createNodeAgent } = await import('../node/kubelet.ts');
   const { handler, policies, ports, ...others } = parts;
   const { clock, random } = options;
+  const sharedFolders = new SharedFolders(clock);
   for (const [index, node] of options.nodes.entries()) {
     const logger = options.logger.child({ node: node.name });
     const user = nodeUser(node.name);
@@ -385,6 +387,7 @@ export async function createMachines(
           imageMode: options.imageMode ?? 'images',
           disks: options.volumeDisks,
           mounts: options.layout?.nodes[index]?.mounts,
+          sharedFolders,
           guardPod: policies?.guardPod,
         }),
     });

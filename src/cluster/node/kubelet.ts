@@ -38,6 +38,7 @@ import { StatusManager } from './status-manager.ts';
 import { CloudDisks } from './volume/cloud-disks.ts';
 import type { NodeMount } from './volume/node-mounts.ts';
 import { createObjectReader } from './volume/object-reader.ts';
+import type { SharedFolders } from './volume/shared-folders.ts';
 import { createTokenSource } from './volume/token-source.ts';
 import type { VolumeDisks } from './volume/volume-disks.ts';
 import { createVolumeManager, type VolumeManager } from './volume/volume-manager.ts';
@@ -72,6 +73,8 @@ export interface NodeAgentOptions extends KubeletSettings {
   readonly apiServerAddress: { readonly host: string; readonly port: number };
   /** Maps paths of the node to other paths on the host. */
   readonly mounts?: readonly NodeMount[] | undefined;
+  /** The folders that the pods of all nodes on this machine write to. */
+  readonly sharedFolders?: SharedFolders | undefined;
   /** InternalIP of the node and hostIP of its pods. */
   readonly address: string;
   /** The port at which the kubelet's API is served. Default: the standard one. */
@@ -278,7 +281,7 @@ function workerOptions(options: NodeAgentOptions, parts: WorkerParts): PodWorker
 
 function podVolumes(
   options: NodeAgentOptions,
-  { reader, tokens, csi, cloud, storage }: SharedParts,
+  { reader, tokens, csi, cloud, storage, events }: SharedParts,
   images: ContainerImages,
 ): VolumeManager {
   const { nodeName, clock, random, runtime, stateDir, disks } = options;
@@ -295,6 +298,8 @@ function podVolumes(
     cloud,
     directory: runtime.abilities.mounts ? stateDir : undefined,
     mounts: options.mounts,
+    sharedFolders: options.sharedFolders,
+    events,
     csi: csi?.volumes,
     image: (pod, volume) => images.volume(pod, volume),
   });

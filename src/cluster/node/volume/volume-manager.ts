@@ -1,17 +1,19 @@
 // Sets up and tears down pods' volumes as directories on the node.
 import { createHash } from 'node:crypto';
-import { chmod, mkdir, rm } from 'node:fs/promises';
+import { chmod, mkdir, realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { claimNameOf } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { ImageVolumeSource, Pod, Volume } from '../../../core/api/generated/types.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
+import { VOLUME_FOLDER_SHARED } from '../../../core/api/storage/shared-folder.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Random } from '../../../core/base/random.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { inlineVolume, type CsiVolume } from '../plan/csi-volume.ts';
 import type { DownwardApiValues } from '../plan/field-ref.ts';
+import type { PodEvents } from '../pod-events.ts';
 import { writeAtomically, type VolumeFiles } from './atomic-writer.ts';
 import { claimedDirectory, CSI_NEEDS_SANDBOX_MESSAGE } from './claim.ts';
 import type { CloudDisks } from './cloud-disks.ts';
@@ -27,6 +29,7 @@ import {
   secretFiles,
   type ProjectionContext,
 } from './projection.ts';
+import type { SharedFolders } from './shared-folders.ts';
 import { mountTmpfs, unmountBelow } from './tmpfs.ts';
 import type { TokenSource } from './token-source.ts';
 import type { VolumeDisks } from './volume-disks.ts';
@@ -78,6 +81,9 @@ export interface VolumeManagerOptions {
   /** The directory that pods see as /var/lib/kubelet. Undefined if the runtime cannot mount. */
   readonly directory?: string | undefined;
   readonly mounts?: readonly NodeMount[] | undefined;
+  /** The same for all nodes of the machine. */
+  readonly sharedFolders?: SharedFolders | undefined;
+  readonly events?: Pick<PodEvents, 'warning'>;
   /** Volumes of external CSI drivers, if supported. */
   readonly csi?: Pick<CsiVolumes, 'publish' | 'grow' | 'release'> | undefined;
   /** The directories of an image's layers. Throws if the image is unavailable. */
@@ -140,6 +146,7 @@ export function createVolumeManager(options: VolumeManagerOptions): VolumeManage
       // Release disks before removing their symlinks, by which a restarted server would find them.
       await options.disks?.release(podUid);
       users.release(podUid);
+      options.sharedFolders?.release(podUid);
       if (options.mayMount) await unmountBelow(volumesOf(podUid));
       await rm(volumesOf(podUid), { recursive: true, force: true });
       await options.cloud?.release(podUid);
@@ -236,7 +243,11 @@ async function mountDirectory(context: Context, volume: Volume): Promise<Mounted
   if (inline !== undefined) return mountInline(context, inline);
   const claimName = claimNameOf(context.pod, volume);
   if (claimName !== undefined) {
-    return mountClaim(context, { claimName, readOnly: claim?.readOnly ?? false });
+    return mountClaim(context, {
+      name: volume.name,
+      claimName,
+      readOnly: claim?.readOnly ?? false,
+    });
   }
   if (emptyDir === undefined) {
     const source = Object.keys(volume).filter((key) => key !== 'name');
@@ -271,13 +282,14 @@ async function mountInline(context: Context, volume: CsiVolume): Promise<Mounted
 
 async function mountClaim(
   context: Context,
-  { claimName, readOnly }: { claimName: string; readOnly: boolean },
+  { name, claimName, readOnly }: { name: string; claimName: string; readOnly: boolean },
 ): Promise<MountedVolume> {
   const sources = { ...context.options, users: context.users };
   const {
     path,
     ownable,
     isReadOnly = false,
+    handWritten,
     ...details
   } = await claimedDirectory(sources, context.pod, {
     claimName,
@@ -286,5 +298,20 @@ async function mountClaim(
     running: context.running,
   });
   if (ownable && !readOnly && !context.running) await applyFsGroup(path, context.ownership(false));
+  const { pod, options } = context;
+  if (handWritten && !readOnly && !isReadOnly && writesTo(pod, name)) {
+    options.sharedFolders?.add({
+      folder: await realpath(path).catch(() => path),
+      podUid: uidOf(pod),
+      node: options.nodeName,
+      volume: handWritten,
+      warn: (message) => options.events?.warning(pod, VOLUME_FOLDER_SHARED, message),
+    });
+  }
   return { hostPath: path, readOnly: readOnly || isReadOnly, ...details };
 }
+
+const writesTo = ({ spec }: Pod, volume: string) =>
+  [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
+    .flatMap(({ volumeMounts = [] }) => volumeMounts)
+    .some(({ name, readOnly }) => name === volume && !readOnly);

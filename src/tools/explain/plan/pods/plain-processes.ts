@@ -10,6 +10,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { DerivedExplanation } from '../reason.ts';
 import { runsHostPrograms, warningsOfHostPrograms } from './host-programs.ts';
+import { warningsOfSharedFolders } from './shared-folders.ts';
 
 /** False until one of its containers has started. */
 export const runsAsPlainProcesses = ({ status }: Pod) =>
@@ -25,6 +26,7 @@ export function withNotesOnMachine(
 ): DerivedExplanation {
   const pods = podsWithoutImage(object, facts);
   const own = new Set([
+    ...warningsOfSharedFolders(object, facts),
     ...warningsOfHostPrograms(pods, facts).map((text) => `warning: ${text}`),
     ...pods.filter(runsAsPlainProcesses).flatMap(notesOnPod),
   ]);

@@ -1,0 +1,32 @@
+// Shows the warning of the embedded cluster that volumes of different nodes are one folder.
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import type { Event, Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { VOLUME_FOLDER_SHARED } from '../../../../core/api/storage/shared-folder.ts';
+import { eventTime, newestWarning, type ClusterFacts } from '../facts.ts';
+import { podsOf } from './owned-pods.ts';
+
+export function warningsOfSharedFolders(object: KubernetesObject, facts: ClusterFacts): string[] {
+  const events = facts.events?.filter(({ reason }) => reason === VOLUME_FOLDER_SHARED) ?? [];
+  if (events.length === 0) return [];
+  return podsBehind(object, facts).flatMap((pod) => {
+    const event = newestWarning({ ...facts, events }, pod);
+    return event && !hasMountedAgain(pod, event) ? `warning: ${event.message}` : [];
+  });
+}
+
+function podsBehind(object: KubernetesObject, facts: ClusterFacts): readonly Pod[] {
+  if (object.kind === 'Pod') return [object];
+  if (object.kind !== 'PersistentVolumeClaim') return podsOf(object, facts);
+  return facts.pods.filter((pod) => claimNames(pod).includes(nameOf(object)));
+}
+
+/** New `extraMounts` need a restart of the cluster, which the pod and its events outlive. */
+function hasMountedAgain({ status }: Pod, event: Event): boolean {
+  const sandbox = findCondition(status?.conditions, 'PodReadyToStartContainers');
+  return (status?.containerStatuses ?? []).some(({ lastState }) => {
+    const stoppedAt = lastState?.terminated?.finishedAt ?? '';
+    return eventTime(event) < stoppedAt && stoppedAt <= (sandbox?.lastTransitionTime ?? '');
+  });
+}
