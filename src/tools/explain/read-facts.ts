@@ -71,7 +71,7 @@ export async function readClusterFacts(
   const [nodeList, allPods, volumes, classes, drivers, logs] = await Promise.all([
     unplaced ? read(nodes) : readNodes(client, { unread, pods: podList.items }),
     unplaced && namespace !== undefined ? read(pods, true) : podList.items,
-    unplaced || claims?.some(isTerminating) ? read(persistentVolumes) : undefined,
+    unplaced || unbound || claims?.some(isTerminating) ? read(persistentVolumes) : undefined,
     unplaced || unbound ? read(storageClasses) : undefined,
     unbound ? readDriverNames(client) : undefined,
     readCrashLogs(client, podList.items, {

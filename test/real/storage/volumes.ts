@@ -75,6 +75,7 @@ async function provision(context: StorageContext, claim: PersistentVolumeClaim):
   const { provisioner, reclaimPolicy = 'Delete', volumeBindingMode } = storageClass;
   const node = claim.metadata?.annotations?.[SELECTED_NODE];
   if (volumeBindingMode === 'WaitForFirstConsumer' && !node) return;
+  if (claim.spec?.selector) throw new Error('claim Selector is not supported');
   if (volumeMode === 'Block') throw new Error('volume mode Block is not supported');
   const refused = accessModes.find((mode) => mode !== 'ReadWriteOnce');
   if (refused && provisioner !== SHARED_PROVISIONER) {

@@ -126,7 +126,7 @@ async function createVolume(name: string, spec: PersistentVolume['spec'] = {}): 
   await converge();
 }
 
-async function createClaim(): Promise<void> {
+async function createClaim(spec: PersistentVolumeClaim['spec'] = {}): Promise<void> {
   await client.resource(persistentVolumeClaims).create({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -135,6 +135,7 @@ async function createClaim(): Promise<void> {
       accessModes: ['ReadWriteOnce'],
       storageClassName: 'disk',
       resources: { requests: { storage: '1Gi' } },
+      ...spec,
     },
   });
   await converge();
@@ -307,4 +308,16 @@ describe('growth', () => {
     expect(claimStatus()?.capacity).toEqual({ storage: '1Gi' });
     expect(await reasons()).toContain('Normal ExternalExpanding');
   });
+});
+
+it('provisions no volume for a PVC with a selector, and records why', async () => {
+  await createClass({ provisioner: 'ordinal.dev/local' });
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  await client
+    .resource(nodes)
+    .create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status });
+  await createClaim({ selector: { matchLabels: { holds: 'orders' } } });
+  expect(await reasons()).toEqual(['Warning ProvisioningFailed']);
+  expect(api.list(events, namespace)[0]?.message).toContain('selector is not supported');
+  expect(api.list(persistentVolumes)).toEqual([]);
 });

@@ -80,6 +80,12 @@ export async function provision(
   }
   if (!node) return fail('no node is ready to hold the volume');
   if (waitsForConsumer(storageClass) && selected === '') return undefined;
+  // A new volume would lack the selected labels, and the files that the user expects.
+  if (told.spec?.selector) {
+    return fail(
+      `failed to provision volume with StorageClass "${className}": a PVC with a selector is not supported`,
+    );
+  }
   const directory = context.volumesDirectory;
   // A class that names the provisioner of another local Kubernetes distribution gets the directory
   // permissions of our `local-path` class.

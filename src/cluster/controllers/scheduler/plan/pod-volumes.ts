@@ -93,7 +93,7 @@ function resolveClaim(
 
 export const VOLUME_NODE_AFFINITY_MISMATCH =
   "node(s) didn't match PersistentVolume's node affinity";
-const NOTHING_TO_BIND = "node(s) didn't find available persistent volumes to bind";
+export const NOTHING_TO_BIND = "node(s) didn't find available persistent volumes to bind";
 
 /** The volume plan for the node, or the reason why it does not fit. */
 export function planVolumes(

@@ -65,6 +65,7 @@ import {
   deleteUnexaminedClaim,
   cleanupContextOf,
 } from './new-volumes.ts';
+import { awaitStartOrRefusal } from './refused-selector.ts';
 import { bindingOf } from './restore-class.ts';
 
 /**
@@ -94,6 +95,8 @@ export interface ClaimsRestore {
    * pod takes.
    */
   readonly member?: MemberBlueprint | undefined;
+  /** The names of the PVCs that are created without their selector, which a provisioner refuses. */
+  readonly withoutSelector?: readonly string[];
   /** Receives each PVC as soon as its data is complete. */
   readonly filled: Set<PersistentVolumeClaim>;
   /** Receives the error of each PVC whose data could not be written. */
@@ -156,8 +159,9 @@ async function fillTogether(
   restore: ClaimsRestore & { readonly fillings: readonly Filling[] },
   work: OperationContext,
 ): Promise<void> {
-  const { fillings } = restore;
+  const { fillings, withoutSelector = [] } = restore;
   const started = new Map<Filling, Started>();
+  let refused: string[];
   for (const filling of fillings) await clearNames(cluster, { ...restore, filling }, work);
   try {
     for (const filling of fillings) {
@@ -169,11 +173,18 @@ async function fillTogether(
         created.push(await createClaim(cluster, { ...restore, claim, helper, filling }, work));
       }
     }
-    await startAll([...started].toSorted(([a], [b]) => a.missing.length - b.missing.length));
-    for (const { helper } of started.values()) await helper.dropMemberLabels();
-    await transferAll([...started], ([filling, one]) =>
-      fill(cluster, { ...restore, ...one, filling }, work),
+    refused = await awaitStartOrRefusal(
+      cluster.client,
+      [...started.values()].flatMap(({ created }) => created),
+      startAll([...started].toSorted(([a], [b]) => a.missing.length - b.missing.length)),
     );
+    if (refused.length === 0) {
+      for (const { helper } of started.values()) await helper.dropMemberLabels();
+      await transferAll([...started], ([filling, one]) =>
+        fill(cluster, { ...restore, ...one, filling }, work),
+      );
+      return;
+    }
   } catch (error) {
     throw withAdvice(error, restore);
   } finally {
@@ -191,6 +202,11 @@ async function fillTogether(
       }
     }
   }
+  work.warn(
+    `the selector of PVC ${refused.join(', ')} is left out, because the provisioner does not support it; change your manifests too`,
+  );
+  const again = { ...restore, withoutSelector: [...withoutSelector, ...refused] };
+  await fillTogether(cluster, again, work);
 }
 
 /**
@@ -269,7 +285,9 @@ async function createClaim(
     [UNEXAMINED]: helper.owner.name,
   };
   const template = await liveTemplateOf(client, filling, name);
-  const binding = await bindingOf(client, claim, { ...work, template });
+  const { selector: _refused, ...spec } = claim.spec ?? {};
+  const wanted = restore.withoutSelector?.includes(name) ? { ...claim, spec } : claim;
+  const binding = await bindingOf(client, wanted, { ...work, template });
   /**
    * The volume is examined only once for all retries, because a provisioner that reuses directories
    * chooses them by the PVC's name.

@@ -14,6 +14,7 @@ import {
   schedulerPodInfo,
   type SchedulerPodInfo,
 } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
+import { NOTHING_TO_BIND } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Node, PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
@@ -223,13 +224,14 @@ function explainRefusal(
 ): Reason {
   const parts = explainUnfitNodes(pod, unfit, facts);
   const isCordoned = isOnlyCordoned(unfit);
+  const lacksVolume = unfit.every(({ reasons }) => reasons.includes(NOTHING_TO_BIND));
   const ways = isCordoned ? parts.filter(({ command }) => command) : parts;
   return makeReason('NoNodeFits', {
     message: `none of ${countWithNoun(unfit.length, 'node')} fits: ${parts.map(({ text }) => text).join('; ')}`,
     since,
     opens: [...new Set(ways.map(({ remedy }) => remedy))].join('; or '),
     commands: ways.flatMap(({ command }) => command ?? []),
-    ...(!isCordoned && { ofTemplate: true }),
+    ...(!isCordoned && !lacksVolume && { ofTemplate: true }),
   });
 }
 

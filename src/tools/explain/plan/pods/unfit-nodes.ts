@@ -11,16 +11,23 @@ import {
   EXISTING_ANTI_AFFINITY,
 } from '../../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
 import type { SchedulerPodInfo } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
-import { VOLUME_NODE_AFFINITY_MISMATCH } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
+import {
+  NOTHING_TO_BIND,
+  VOLUME_NODE_AFFINITY_MISMATCH,
+} from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import { lastApplied } from '../../../../core/api/meta/patch/last-applied.ts';
 import {
   formatQuantity,
   milliQuantity,
   wholeQuantity,
 } from '../../../../core/api/meta/quantity.ts';
+import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
+import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { type Command, plainKubectl } from '../command.ts';
-import type { ClusterFacts } from '../facts.ts';
+import { findNamed, type ClusterFacts } from '../facts.ts';
+import { classText, unfitVolumesText, wantedVolumeText } from '../volumes/unfit-volumes.ts';
 import { accessesVolumesOf, unreachableVolumeRemedy } from './volume-reach.ts';
 
 export interface UnfitNodesReason {
@@ -35,7 +42,11 @@ const TAINTED = 'node(s) had untolerated taint(s)';
 const NOT_SELECTED = "node(s) didn't match Pod's node affinity/selector";
 
 export const TOLERABLE_REASONS: readonly string[] = [CORDONED, TAINTED];
-export const PERMANENT_REASONS: readonly string[] = [NOT_SELECTED, VOLUME_NODE_AFFINITY_MISMATCH];
+export const PERMANENT_REASONS: readonly string[] = [
+  NOT_SELECTED,
+  VOLUME_NODE_AFFINITY_MISMATCH,
+  NOTHING_TO_BIND,
+];
 
 /**
  * Matches labels that state a fact about a node, such as its name or zone. Users must not be
@@ -47,6 +58,7 @@ const OWN_LABEL = /^((topology|node|beta)\.)?kubernetes\.io\//;
 export function isOnlyCordoned(unfit: readonly UnfitNode[]): boolean {
   const reasons = new Set(unfit.flatMap((node) => node.reasons));
   reasons.delete(VOLUME_NODE_AFFINITY_MISMATCH);
+  reasons.delete(NOTHING_TO_BIND);
   return reasons.size === 1 && reasons.has(CORDONED);
 }
 
@@ -69,8 +81,34 @@ export function explainUnfitNodes(
             text: `${namesOf(nodes)} cannot access its volume, which is on another node`,
             remedy: unreachableVolumeRemedy(pod.pod, facts),
           }
-        : explainGroup(pod, reason, { nodes, usable: nodes.find(({ node }) => isUsable(node)) }),
+        : ((reason === NOTHING_TO_BIND ? explainMissingVolumes(pod, nodes, facts) : undefined) ??
+          explainGroup(pod, reason, { nodes, usable: nodes.find(({ node }) => isUsable(node)) })),
     );
+}
+
+/** Undefined if all unbound PVCs have a provisioner, whose `allowedTopologies` are then the cause. */
+function explainMissingVolumes(
+  pod: SchedulerPodInfo,
+  infos: readonly SchedulerNodeInfo[],
+  facts: ClusterFacts,
+): UnfitNodesReason | undefined {
+  const claims = pod.claims
+    .flatMap((name) => findNamed(facts.claims, name) ?? [])
+    .filter((claim) => !claim.spec?.volumeName)
+    .filter(
+      (claim) => findNamed(facts.storageClasses, classOf(claim))?.provisioner === NO_PROVISIONER,
+    );
+  if (claims.length === 0) return undefined;
+  const nodes = infos.map(({ node }) => node);
+  const lacks = claims.map(
+    (claim) =>
+      `PVC ${nameOf(claim)} of class ${classText(claim)}${unfitVolumesText(claim, facts, nodes)}`,
+  );
+  const volumes = [...new Set(claims.map(wantedVolumeText))].join(', and ');
+  return {
+    text: `${namesOf(infos)} ${infos.length === 1 ? 'has' : 'have'} no volume ${claims.length > 1 ? 'for each of' : 'for'} ${lacks.join(', and ')}`,
+    remedy: `create ${volumes}, whose nodeAffinity matches ${infos[0]?.name}`,
+  };
 }
 
 /** `usable` is one of the nodes that can access the pod's volumes. */

@@ -1,5 +1,6 @@
 // Explains why a PVC is unbound or stuck in deletion.
 import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
+import { isLocalProvisioner } from '../../../../cluster/controllers/persistentvolume/plan/volume-facts.ts';
 import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type {
@@ -9,9 +10,11 @@ import type {
   Pod,
   StorageClass,
 } from '../../../../core/api/generated/types.ts';
+import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { driverOf, hasDriver, NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import { classOf, waitsForConsumer } from '../../../../core/api/storage/match-volume.ts';
+import { PROVISIONED_BY } from '../../../../core/api/storage/volume-disk.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import {
   kubectl,
@@ -27,6 +30,13 @@ import { explainCorrectedSize, leastRequestOf } from './corrected-size.ts';
 import { isRetained } from './deleted-claims.ts';
 import { pendingResize } from './pending-resize.ts';
 import { explainOutdatedClass, isReplaceable, recreationOf } from './unbound-claim-steps.ts';
+import {
+  classText,
+  lacksVolume,
+  unfitVolumesText,
+  unusedVolumes,
+  wantedVolumeText,
+} from './unfit-volumes.ts';
 
 /** Returns undefined if the PVC is bound and healthy, or only waits for its pod. */
 export function explainClaim(
@@ -71,11 +81,23 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: ClusterFacts): Reas
   const className = classOf(claim);
   if (className === '') return explainNoClass(claim, facts);
   const storageClass = facts.storageClasses?.find((item) => nameOf(item) === className);
-  if (facts.storageClasses && !storageClass) return explainUnknownClass(claim, facts);
+  if (facts.storageClasses && !storageClass) {
+    // Hand-written volumes need no StorageClass object.
+    const isOfVolumes = facts.volumes?.some(
+      (other) => classOf(other) === className && isHandWritten(other),
+    );
+    return isOfVolumes ? explainNoVolume(claim, facts) : explainUnknownClass(claim, facts);
+  }
+  const mayLackProvisioner = (storageClass?.provisioner ?? NO_PROVISIONER) === NO_PROVISIONER;
+  if (mayLackProvisioner && (storageClass || !facts.volumes) && lacksVolume(claim, facts))
+    return explainNoVolume(claim, facts);
   const selected = claim.metadata.annotations?.[SELECTED_NODE] ?? '';
   if (waitsForConsumer(storageClass) && selected === '') return undefined;
   const provisioner = storageClass?.provisioner ?? 'its provisioner';
-  if (provisioner === NO_PROVISIONER) return explainNoProvisioner(claim, className);
+  if (provisioner === NO_PROVISIONER) return explainNoVolume(claim, facts);
+  // A few provisioners support selectors, so a refusal must be known.
+  if (claim.spec?.selector && (isLocalProvisioner(provisioner) || /selector/i.test(said)))
+    return explainSelector(claim, facts);
   if (storageClass && !workingClasses(facts).includes(storageClass))
     return explainNoDriver(claim, storageClass, facts);
   return makeReason('VolumeNotProvisioned', {
@@ -109,23 +131,44 @@ function explainNoDriver(
   });
 }
 
+const isHandWritten = ({ metadata }: PersistentVolume) => !metadata.annotations?.[PROVISIONED_BY];
+
 /** Explains a PVC that no volume matches and whose class has no provisioner. */
-function explainNoProvisioner(claim: PersistentVolumeClaim, className: string): Reason {
+function explainNoVolume(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason {
   return makeReason('NoVolume', {
     message:
-      `no volume of class ${className} matches PVC ` +
-      `${nameOf(claim)}, and the class has no provisioner`,
+      `no volume of class ${classText(claim)} matches PVC ${nameOf(claim)}, ` +
+      `and the class has no provisioner${unfitVolumesText(claim, facts)}`,
     since: claim.metadata.creationTimestamp,
-    opens: `create a PersistentVolume of class ${className} that is at least as large as the PVC`,
+    opens: `create ${wantedVolumeText(claim)}`,
     commands: [plainKubectl('get', 'pv')],
+  });
+}
+
+function explainSelector(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason {
+  const selector = selectorFromObject(claim.spec?.selector);
+  const selected = unusedVolumes(claim, facts).find(
+    ({ metadata, status }) => status?.phase === 'Available' && matches(selector, metadata.labels),
+  );
+  const wanted = selected && classOf(selected) !== classOf(claim) ? classText(selected) : '""';
+  return makeReason('SelectorNotProvisioned', {
+    message: `PVC ${nameOf(claim)} has a selector, so its StorageClass ${classOf(claim)} provisions no volume for it, and no existing one fits${unfitVolumesText(claim, facts)}`,
+    since: claim.metadata.creationTimestamp,
+    ...otherClassStep(
+      claim,
+      facts,
+      `for a hand-written volume ${wanted === '""' ? 'without a class' : 'of that class'}, set storageClassName: ${wanted}; for a new, empty volume, remove the selector. Change the manifest`,
+    ),
   });
 }
 
 function explainNoClass(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason {
   const since = claim.metadata.creationTimestamp;
   const classes = workingClasses(facts);
-  if (claim.spec?.storageClassName === '') return explainNoProvisioner(claim, '""');
+  if (claim.spec?.storageClassName === '') return explainNoVolume(claim, facts);
   const usual = defaultClassOf(facts.storageClasses ?? []);
+  if (!usual && unusedVolumes(claim, facts).some((volume) => classOf(volume) === ''))
+    return explainNoVolume(claim, facts);
   if (usual || classes.length === 0) {
     return makeReason(usual ? 'ClassComing' : 'NoDefaultClass', {
       message: usual
