@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { secrets } from 'ordinalset';
 import { expect } from 'vitest';
 import { TIMEOUT } from '../backups.ts';
-import { startMongodb } from '../mongodb.ts';
+import { mongodbIn, startMongodb } from '../mongodb.ts';
 import type { Scenario, Stage } from '../scenario.ts';
 import { SLEEP } from '../test-set.ts';
 import { allRun } from './set-problems.ts';
@@ -74,5 +74,24 @@ export const passwordWithNewline: Scenario = {
     await shop.at(primary, (run) => shop.insert(run, 2), ['from "echo" $1', 'admin', 'admin']);
     expect(await shop.rows()).toEqual([1, 2]);
     expect(namespace.stops).toEqual([]);
+  },
+};
+
+export const wrongClusterDomain: Scenario = {
+  name: 'mongodb-cluster-domain',
+  runsAlone: true,
+  images: ['mongodb'],
+  async run(stage) {
+    const { namespace } = stage;
+    await mongodbIn(namespace).create({ members: 1, clusterDomain: 'other.local' });
+    await untilWhy(stage, 'mongodb/shop', [
+      'why names the domain',
+      ({ text }) => /spec\.clusterDomain, which is other\.local.* delete the MongoDB/.test(text),
+    ]);
+    await namespace.kubectl('delete', 'mongodb/shop', '--cascade=foreground');
+    const shop = await mongodbIn(namespace).create({ members: 1 });
+    const { primary } = await shop.ready();
+    await shop.at(primary, (run) => shop.insert(run, 1));
+    expect(await shop.rows()).toEqual([1]);
   },
 };

@@ -1,12 +1,13 @@
 // The advice in the errors and warnings of the commands that change a cluster, and that for Helm.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { CONTROLLER_NAME } from '../../../src/operator/install/set-controller.ts';
 import { runCommand } from '../../e2e/support/kubectl.ts';
 import { outputOf } from '../cluster.ts';
 import type { Scenario, Stage } from '../scenario.ts';
-import { headlessService } from '../test-set.ts';
+import { headlessService, sized } from '../test-set.ts';
 import { STS, type Problem } from './situation.ts';
 import { paste, quotedIn, runOrdinal, untilWhy } from './user.ts';
 
@@ -102,6 +103,8 @@ const adopt: Scenario = {
   },
 };
 
+const ORDINAL = fileURLToPath(new URL('../../../bin/ordinal.js', import.meta.url));
+
 /** Writes the user's CHART, with these objects. */
 function saveChart({ directory }: Stage, objects: readonly object[]): void {
   const chart = join(directory, 'CHART');
@@ -155,4 +158,68 @@ const helmRelease: Scenario = {
   },
 };
 
-export const otherCommands = [restore, reassign, rollout, adopt, uninstall, helmRelease];
+/** The forecast is compared with Helm's own answer, after a PVC was expanded and a set was scaled. */
+const helmConflicts = (program: 'helm' | 'helm3'): Scenario => ({
+  name: `${program}-conflicts`,
+  needsHelm: true,
+  async run(stage) {
+    const { cluster, db, namespace, directory: cwd } = stage;
+    const env = { KUBECONFIG: cluster.api.kubeconfig };
+    const run = (script: string) =>
+      runCommand(['sh', '-c', `PATH=$PWD/bin:$PATH; ${script} -n ${namespace.name}`], { cwd, env });
+    const save = (storage: string) => {
+      const spec = { accessModes: ['ReadWriteOnce'], ...sized(storage) };
+      const claim = {
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        metadata: { name: 'files' },
+      };
+      const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'files' } }];
+      const container = { volumeMounts: [{ name: 'files', mountPath: '/data' }] };
+      const set = db.edit({
+        ...STS,
+        container,
+        claims: {},
+        pod: { volumes },
+        spec: { replicas: 1 },
+      });
+      saveChart(stage, [set, headlessService('db'), { ...claim, spec }]);
+    };
+    const upgrade = async (conflict?: RegExp) => {
+      const plan = await run(`node ${ORDINAL} plan --release shop --chart CHART`);
+      const isRefused = conflict !== undefined && program === 'helm';
+      expect(plan.code, plan.stdout + plan.stderr).toBe(2);
+      expect(plan.stdout.includes('--force-conflicts'), plan.stdout).toBe(isRefused);
+      expect((await run('helm upgrade shop CHART')).code !== 0).toBe(isRefused);
+      if (!isRefused) return;
+      expect(plan.stdout).toMatch(conflict);
+      outputOf(['helm'], await run('helm upgrade shop CHART --force-conflicts'));
+    };
+    save('32Mi');
+    const link = `mkdir bin; ln -s "$(command -v ${program})" bin/helm`;
+    outputOf([link], await run(`${link}; bin/helm install shop CHART`));
+    await db.running([0]);
+    await db.writeData([0]);
+    save('40Mi');
+    await upgrade();
+    await namespace.kubectl('patch', 'pvc/files', '-p', JSON.stringify({ spec: sized('48Mi') }));
+    save('64Mi');
+    await upgrade(/other managers own \.spec\.resources\.requests\.storage .*kubectl-patch/);
+    await namespace.ordinal('scale', db.word, '--replicas=2');
+    await upgrade(/other managers own \.spec\.replicas/);
+    await db.running([0]);
+    await db.expectData([0]);
+    expect(namespace.claim('files')?.spec?.resources).toEqual(sized('64Mi').resources);
+  },
+});
+
+export const otherCommands = [
+  restore,
+  reassign,
+  rollout,
+  adopt,
+  uninstall,
+  helmRelease,
+  helmConflicts('helm'),
+  helmConflicts('helm3'),
+];

@@ -1,8 +1,10 @@
 // Problems of Services, and of the DNS names that members get from theirs.
 import { endpointSlices } from 'ordinalset';
+import { expect } from 'vitest';
 import type { Stage } from '../scenario.ts';
-import { headlessService } from '../test-set.ts';
+import { headlessService, SLEEP } from '../test-set.ts';
 import { IN_ORDER, probing, STS, type Problem } from './situation.ts';
+import { askWhy } from './user.ts';
 
 /** The programs of the machine have getent, and BusyBox has nslookup. */
 function resolves({ namespace }: Stage, host: string): string {
@@ -138,7 +140,61 @@ const connections: readonly Problem[] = [
   },
 ];
 
+const mixedBackends: Problem = {
+  name: 'service-other-workloads',
+  about: 'service/db',
+  reasons: [],
+  says: [/warning: .* also go to job\/import/],
+  async cause(stage) {
+    const { cluster, db, namespace } = stage;
+    const labels = { part: 'shop' };
+    await db.start(1, { ...LISTENING, labels });
+    const containers = [{ name: 'main', image: cluster.shellImage, command: ['sh', '-c', SLEEP] }];
+    const template = { metadata: { labels }, spec: { restartPolicy: 'Never', containers } };
+    const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'import' } };
+    await namespace.apply([{ ...job, spec: { template } }]);
+    await createService(stage, { selector: labels });
+  },
+  async byHand(stage) {
+    const { text } = await askWhy(stage, 'service/db');
+    const [, key = '', value] = /add (\S+)=(\S+) to the selector/.exec(text) ?? [];
+    await createService(stage, { selector: { part: 'shop', [key]: value } });
+  },
+  async solved(stage) {
+    expect((await askWhy(stage, 'service/db')).notes).toEqual([]);
+    const path = '-o=jsonpath={.items[*].endpoints[*].targetRef.name}';
+    await stage.namespace.until('only the member is an endpoint', async () => {
+      return (await stage.namespace.kubectl('get', 'endpointslices', path)).trim() === 'db-0';
+    });
+  },
+};
+
+/** Only the look-up counts, because a cluster IP answers no ping. */
+const FINDS_DB = '! ping -c 1 -W 1 db 2>&1 | grep "bad address"';
+
+const hostNetwork: Problem = {
+  name: 'host-network',
+  needsImages: true,
+  reasons: ['ContainerCrashes'],
+  says: [/set dnsPolicy: ClusterFirstWithHostNet/],
+  async cause(stage) {
+    await createService(stage);
+    const script = `${FINDS_DB} || exit 1; ${SLEEP}`;
+    const container = { command: ['sh', '-c', script] };
+    await stage.db.apply({ container, pod: { hostNetwork: true }, spec: { replicas: 1 } });
+  },
+  declines: /see the logs/,
+  byHand: ({ db }) =>
+    db.apply({ pod: { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' } }),
+  async solved(stage) {
+    await stage.db.running([0]);
+    await stage.db.shell(0, FINDS_DB);
+  },
+};
+
 export const serviceProblems = [
   ...names,
+  mixedBackends,
+  hostNetwork,
   ...connections.map((problem) => ({ ...problem, about: 'service/db', solved: hasEndpoint })),
 ].map((problem): Problem => ({ ...problem, ownsServices: true }));

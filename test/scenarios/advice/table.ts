@@ -2,15 +2,17 @@
 import type { Scenario } from '../scenario.ts';
 import { expectAdviceToEnd } from './advice-ends.ts';
 import { changeOfKind, changes, renamedTemplate } from './changes.ts';
-import { databaseProblems, passwordWithNewline } from './database-problems.ts';
+import { databaseProblems, passwordWithNewline, wrongClusterDomain } from './database-problems.ts';
 import { followPlan } from './follow-plan.ts';
 import { followWhy } from './follow-why.ts';
+import { handWrittenProblems, sharedFolder } from './hand-written-problems.ts';
 import { leaveProblems } from './leave-problems.ts';
 import { abandonedMigration } from './migration-problems.ts';
 import { nodeProblems } from './node-problems.ts';
 import { changedConfig, misplacedVolumes, waitingScaleDown } from './ordinary-mistakes.ts';
 import { otherCommands } from './other-commands.ts';
 import { otherKinds } from './other-kinds.ts';
+import { repairProblems } from './repair-problems.ts';
 import { restoreRefusals } from './restore-refusals.ts';
 import { serviceProblems } from './service-problems.ts';
 import { setProblems } from './set-problems.ts';
@@ -19,7 +21,9 @@ import { volumeProblems } from './volume-problems.ts';
 
 export const problems: readonly Problem[] = [
   ...databaseProblems,
+  ...repairProblems,
   ...volumeProblems,
+  ...handWrittenProblems,
   ...misplacedVolumes,
   abandonedMigration,
   ...setProblems,
@@ -33,6 +37,8 @@ type Row = Scenario & Pick<Problem, 'isQuick' | 'declines' | 'edit' | 'keeps'>;
 const rows: readonly Row[] = [
   ...problems.map((problem): Row => ({ ...problem, run: (stage) => followWhy(problem, stage) })),
   passwordWithNewline,
+  wrongClusterDomain,
+  sharedFolder,
   ...changes.map((change): Row => ({
     ...change,
     name: `plan-${change.name}`,

@@ -38,7 +38,7 @@ const growthBegun = ({ db, namespace }: Stage) =>
   );
 
 /** Creates a copy of the cluster's class for local volumes, with the name of the namespace. */
-async function createClass({ cluster, namespace }: Stage, changes: object = {}) {
+export async function createClass({ cluster, namespace }: Stage, changes: object = {}) {
   const text = await cluster.api.kubectl(['get', 'storageclass', cluster.localClass, '-o=json']);
   const metadata = { name: namespace.name };
   await cluster.api.apply([{ ...(JSON.parse(text) as object), metadata, ...changes }]);
