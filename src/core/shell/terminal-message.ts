@@ -51,7 +51,7 @@ function withRemedyApart(text: string): Message {
 const PROGRAM = String.raw`(?:sudo|kubectl|helm|npx|ordinal(?= [a-z])|node(?= '| \S*\.js\b))`;
 /** Up to the end of the clause. Quotes may contain anything. */
 const ARGUMENTS = String.raw`(?: (?!(?:to|and|or|again|first)(?:[\s.,;]|$))(?:'[^']*'|"[^"]*"|\\.|[^\s\\;,.()'"]|[,.](?=\S))+)+`;
-/** Without backticks, a command follows a colon or a word like "run", and is ours or has an option. */
+/** A command without backticks follows a colon or a verb, and is ours or has an option. */
 const BARE_COMMAND = String.raw`(?<=(?::| run| with| see) )(?=ordinal |[^;,]*?(?: -|/))${PROGRAM}${ARGUMENTS}`;
 const IN_BACKTICKS = '`[^`]+`';
 /** A command with the punctuation after it, or else a word. */

@@ -1,13 +1,12 @@
 // Finds the field conflicts of an upgrade that Helm applies on the server, with its own request.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { isConflict, StatusError } from '../../core/api/meta/status-error.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 import type { Forecast } from './forecast.ts';
-import { locateManifest } from './try-apply.ts';
+import { helmConflictsOf, locateManifest } from './try-apply.ts';
 
 export interface ReleaseForecast extends Forecast {
-  /** The fields that another manager owns, and that Helm overwrites only with `--force-conflicts`. */
+  /** Other managers own these fields, so Helm overwrites them only with `--force-conflicts`. */
   readonly conflicts?: readonly string[];
 }
 
@@ -33,7 +32,7 @@ export async function withHelmConflicts(
     const kind =
       manifest && /^(update|none)$/.test(forecast.change) && (await kinds.find(manifest));
     const causes = kind
-      ? await conflictsOf(client, locateManifest(manifest, kind, forecast.namespace))
+      ? await helmConflictsOf(client, locateManifest(manifest, kind, forecast.namespace))
       : [];
     const owned = causes.map(
       ({ field, message = '' }) => `${field} (${message.replace(/ using \S+.*/, '')})`,
@@ -51,21 +50,4 @@ export async function withHelmConflicts(
     );
   }
   return result;
-}
-
-async function conflictsOf(client: Client, { placed, path }: ReturnType<typeof locateManifest>) {
-  try {
-    await client.transport.request({
-      method: 'PATCH',
-      path: `${path}/${encodeURIComponent(nameOf(placed))}`,
-      query: { fieldManager: 'helm', dryRun: 'All' },
-      contentType: 'application/apply-patch+yaml',
-      body: placed,
-    });
-    return [];
-  } catch (error) {
-    // The forecast already has the server's other objections.
-    if (!(error instanceof StatusError)) throw error;
-    return isConflict(error) ? (error.status.details?.causes ?? []) : [];
-  }
 }

@@ -194,6 +194,24 @@ export async function tryCreate(
   }
 }
 
+/** The field conflicts in a dry run of Helm's server-side apply. */
+export async function helmConflictsOf(client: Client, { placed, path }: ReturnType<typeof locateManifest>) {
+  try {
+    await client.transport.request({
+      method: 'PATCH',
+      path: `${path}/${encodeURIComponent(nameOf(placed))}`,
+      query: { fieldManager: 'helm', dryRun: 'All' },
+      contentType: 'application/apply-patch+yaml',
+      body: placed,
+    });
+    return [];
+  } catch (error) {
+    // The forecast already has the server's other objections.
+    if (!(error instanceof StatusError)) throw error;
+    return isConflict(error) ? (error.status.details?.causes ?? []) : [];
+  }
+}
+
 export const NO_NAMESPACE = 'its namespace does not exist yet';
 export const NO_PERMISSION = 'you have no permission to change it';
 

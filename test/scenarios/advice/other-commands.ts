@@ -158,7 +158,7 @@ const helmRelease: Scenario = {
   },
 };
 
-/** The forecast is compared with Helm's own answer, after a PVC was expanded and a set was scaled. */
+/** Compares the forecast with Helm's answer, after a PVC was expanded and a set was scaled. */
 const helmConflicts = (program: 'helm' | 'helm3'): Scenario => ({
   name: `${program}-conflicts`,
   needsHelm: true,

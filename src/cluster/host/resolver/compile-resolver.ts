@@ -12,8 +12,8 @@ import { resolverVariables } from '../../node/runtime/process/resolver-variables
 const STEP_TIMEOUT_MS = 15_000;
 
 /**
- * The library uses the C library of the program that loads it. musl can load neither glibc's loader,
- * nor the functions that `_FORTIFY_SOURCE` calls.
+ * The library uses the C library of the program that loads it. musl can load neither glibc's
+ * loader, nor the functions that `_FORTIFY_SOURCE` calls.
  */
 const FLAGS = ['-O2', '-shared', '-fPIC', '-nostdlib', '-U_FORTIFY_SOURCE'];
 

@@ -23,7 +23,7 @@ export function warningsOfMixedBackends(service: Service, pods: readonly Pod[]):
     !isTerminating(pod) && (publishNotReadyAddresses === true || isRunningReady(pod));
   return ports.flatMap((port) => {
     const target = port.targetPort ?? port.port;
-    // Connections to a named port go only to the pods that have it, unless clients pick a pod's address.
+    // A named port leads only to the pods that have it, unless clients get the pods' addresses.
     if (typeof target === 'string' && clusterIP !== 'None') return [];
     const declaring = pods.filter((pod) => declaresTarget(port, pod));
     const servers = new Set(declaring.map(workloadOf));

@@ -1,11 +1,11 @@
 // Shows the warning of the embedded cluster that volumes of different nodes are one folder.
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import type { Event, Pod } from '../../../../core/api/generated/types.ts';
+import type { Deployment, Event, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { VOLUME_FOLDER_SHARED } from '../../../../core/api/storage/shared-folder.ts';
 import { eventTime, newestWarning, type ClusterFacts } from '../facts.ts';
-import { podsOf } from './owned-pods.ts';
 
 export function warningsOfSharedFolders(object: KubernetesObject, facts: ClusterFacts): string[] {
   const events = facts.events?.filter(({ reason }) => reason === VOLUME_FOLDER_SHARED) ?? [];
@@ -18,8 +18,11 @@ export function warningsOfSharedFolders(object: KubernetesObject, facts: Cluster
 
 function podsBehind(object: KubernetesObject, facts: ClusterFacts): readonly Pod[] {
   if (object.kind === 'Pod') return [object];
-  if (object.kind !== 'PersistentVolumeClaim') return podsOf(object, facts);
-  return facts.pods.filter((pod) => claimNames(pod).includes(nameOf(object)));
+  if (object.kind === 'PersistentVolumeClaim')
+    return facts.pods.filter((pod) => claimNames(pod).includes(nameOf(object)));
+  const { template, selector } = (object as Deployment).spec ?? {};
+  if (!template) return [];
+  return facts.pods.filter(({ metadata }) => matches(selectorFromObject(selector), metadata.labels));
 }
 
 /** New `extraMounts` need a restart of the cluster, which the pod and its events outlive. */

@@ -86,7 +86,7 @@ export function explainUnfitNodes(
     );
 }
 
-/** Undefined if all unbound PVCs have a provisioner, whose `allowedTopologies` are then the cause. */
+/** Undefined if all unbound PVCs have a provisioner. Its `allowedTopologies` are the cause. */
 function explainMissingVolumes(
   pod: SchedulerPodInfo,
   infos: readonly SchedulerNodeInfo[],

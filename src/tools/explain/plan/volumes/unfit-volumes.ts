@@ -23,7 +23,7 @@ import { truncatedListText } from '../reason.ts';
 export const classText = (object: PersistentVolume | PersistentVolumeClaim) =>
   classOf(object) || '""';
 
-/** The volumes that no PVC uses. Released ones count only in the PVC's class, as cloud disks pile up. */
+/** The Available volumes, and the Released ones of the PVC's class. */
 export const unusedVolumes = (claim: PersistentVolumeClaim, { volumes = [] }: ClusterFacts) =>
   volumes.filter(
     (volume) =>
