@@ -195,7 +195,10 @@ export async function tryCreate(
 }
 
 /** The field conflicts in a dry run of Helm's server-side apply. */
-export async function helmConflictsOf(client: Client, { placed, path }: ReturnType<typeof locateManifest>) {
+export async function helmConflictsOf(
+  client: Client,
+  { placed, path }: ReturnType<typeof locateManifest>,
+) {
   try {
     await client.transport.request({
       method: 'PATCH',

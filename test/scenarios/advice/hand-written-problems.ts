@@ -137,6 +137,7 @@ export const sharedFolder: Scenario = {
 
     await namespace.kubectl('delete', db.word, '--cascade=foreground');
     await namespace.kubectl('delete', 'pvc', '--all');
+    await cluster.api.kubectl(['delete', 'pv', `--selector=of=${namespace.name}`]);
     await createDisk(stage, 'c', { node: first });
     await createDisk(stage, 'd', { node: second });
     await db.start(2);

@@ -3,7 +3,6 @@
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Stoppable } from '../../../core/base/until-stopped.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
 import type { RunningServer } from './serve.ts';
@@ -44,7 +43,7 @@ export function withStopReport(
   const place = clusterLocationArguments(dataDirectory(dataDir).root);
   const say = (text: string) => {
     if (logger) logger.warn(text);
-    else printMessage(`ordinal: ${text}`);
+    else process.stderr.write(`ordinal: ${text}\n`);
   };
   let left: readonly WaitingPod[] = [];
   let isSaid = false;

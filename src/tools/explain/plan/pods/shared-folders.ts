@@ -22,7 +22,9 @@ function podsBehind(object: KubernetesObject, facts: ClusterFacts): readonly Pod
     return facts.pods.filter((pod) => claimNames(pod).includes(nameOf(object)));
   const { template, selector } = (object as Deployment).spec ?? {};
   if (!template) return [];
-  return facts.pods.filter(({ metadata }) => matches(selectorFromObject(selector), metadata.labels));
+  return facts.pods.filter(({ metadata }) =>
+    matches(selectorFromObject(selector), metadata.labels),
+  );
 }
 
 /** New `extraMounts` need a restart of the cluster, which the pod and its events outlive. */
