@@ -75,6 +75,7 @@ describe('stopping db-0', () => {
     expect(obstacleWith({}, ['0-3', '4'])).toContain('needs all other members to be ready');
     const ordered = { ...majority, podManagementPolicy: 'OrderedReady' };
     expect(obstacleWith(ordered, ['1-4', '0'])).toContain('all lower ordinals');
+    expect(obstacleWith(ordered, ['1', '0,2-4'])).toContain('minAvailable needs');
   });
 
   it('needs a ready member to take over if it leads', () => {

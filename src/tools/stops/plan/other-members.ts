@@ -67,25 +67,26 @@ export const membersElsewhere: StopCheck = (facts) => {
     message: `${nameOf(pod)} cannot be stopped, because ${reason}. The members in other clusters (${elsewhere.join(', ')}) do not count, since a backup there could stop one at the same time`,
     action,
   });
-  if (elsewhere.some(isAwaited))
-    return because(
-      'an OrderedReady set recreates it only while all lower ordinals are ready',
-      'set podManagementPolicy to Parallel',
-    );
-  if (!isUp(pod)) return undefined;
   const needed = neededBy(set);
-  const action = 'back up in a cluster that has enough members';
-  if (localCount < needed)
+  if (isUp(pod) && localCount < needed)
     return because(
       `minAvailable needs ${needed} other ready members, and this cluster has ${localCount}`,
-      action,
+      'run more members in this cluster',
     );
-  if (isLeader && localCount === 0)
-    return because('it is the leader, and this cluster has no member to take over', action);
-  if (hasRule(set, facts)) return undefined;
+  if (isUp(pod) && isLeader && localCount === 0)
+    return because(
+      'it is the leader, and this cluster has no member to take over',
+      'let a member in another cluster lead',
+    );
+  if (isUp(pod) && !hasRule(set, facts))
+    return because(
+      'a set without minAvailable or a PodDisruptionBudget needs all other members to be ready',
+      'set minAvailable to what the application needs',
+    );
+  if (!elsewhere.some(isAwaited)) return undefined;
   return because(
-    'a set without minAvailable or a PodDisruptionBudget needs all other members to be ready',
-    'set minAvailable to what the application needs',
+    'an OrderedReady set recreates it only while all lower ordinals are ready',
+    'set podManagementPolicy to Parallel',
   );
 };
 
