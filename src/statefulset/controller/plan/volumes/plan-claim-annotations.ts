@@ -1,5 +1,6 @@
 // Updates the annotations of PVCs and pods that the set has adopted, or that an earlier version
-// created (OS-205, OS-411, OS-412), and restores lost labels (OS-103). This restarts no pod.
+// created (OS-205, OS-411, OS-412), restores lost labels (OS-103), and removes the mark of a hold
+// whose rollout is over (OS-342). This restarts no pod.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { podNameOf } from '../../../../core/api/ordinal/members.ts';
@@ -8,6 +9,7 @@ import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { buildClaims } from '../claims.ts';
 import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
 import { withRestoredLabels } from '../membership/lost-labels.ts';
+import { withoutHeldBackMark } from '../rollout/held-back.ts';
 import type { ClaimChanges, Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { planOutdatedMarks } from './abandoned-migration.ts';
 import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, claimTemplateHash } from './claim-marks.ts';
@@ -22,8 +24,9 @@ export function planClaimAnnotations(snapshot: Snapshot, stages: readonly PlanSt
   const tasks = [
     ...unmarkedClaims.flatMap((claim) => markClaim(snapshot, claim)),
     ...planOutdatedMarks(snapshot),
-    ...(selectorMatchesAll(set, pods) ? [] : pods.flatMap((pod) => relabel(snapshot, pod))),
-    ...(set.spec?.overrides ? pods.flatMap((pod) => markPod(snapshot, pod)) : []),
+    ...podUpdates(selectorMatchesAll(set, pods) ? [] : pods, snapshot, withRestoredLabels),
+    ...podUpdates(set.spec?.overrides ? pods : [], snapshot, withOverrideMark),
+    ...podUpdates(pods, snapshot, withoutHeldBackMark),
   ];
   const isBusy = ({ ordinal }: MemberTask) =>
     stages.some((stage) => stage.tasks.some((task) => task.ordinal === ordinal && writes(task)));
@@ -53,21 +56,26 @@ function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): MemberTask[
   return [{ ordinal, actions: [{ type: 'update-claims', claims }] }];
 }
 
-function relabel(snapshot: Snapshot, pod: Pod): MemberTask[] {
-  const repaired = withRestoredLabels(snapshot, pod);
-  if (!repaired) return [];
-  const claims = noClaimChanges(nameOf(pod));
-  return [{ ordinal: ordinalOf(pod), actions: [{ type: 'update-pod', pod: repaired, claims }] }];
+/** `change` returns undefined for a pod that stays as it is. */
+function podUpdates(
+  pods: readonly Pod[],
+  snapshot: Snapshot,
+  change: (snapshot: Snapshot, pod: Pod) => Pod | undefined,
+): MemberTask[] {
+  return pods.flatMap((stored) => {
+    const pod = change(snapshot, stored);
+    if (!pod) return [];
+    const claims = noClaimChanges(nameOf(pod));
+    return [{ ordinal: ordinalOf(pod), actions: [{ type: 'update-pod', pod, claims }] }];
+  });
 }
 
-function markPod({ set }: Snapshot, pod: Pod): MemberTask[] {
+function withOverrideMark({ set }: Snapshot, pod: Pod): Pod | undefined {
   const ordinal = ordinalOf(pod);
   const mark = pod.metadata.annotations?.[OVERRIDE_ANNOTATION];
-  if (mark === undefined || isTerminating(pod)) return [];
+  if (mark === undefined || isTerminating(pod)) return undefined;
   const wanted = overrideMark(set, ordinal);
-  if (mark === wanted || mark !== legacyOverrideMark(set, ordinal)) return [];
+  if (mark === wanted || mark !== legacyOverrideMark(set, ordinal)) return undefined;
   const annotations = { ...pod.metadata.annotations, [OVERRIDE_ANNOTATION]: wanted };
-  const marked = { ...pod, metadata: { ...pod.metadata, annotations } };
-  const claims = noClaimChanges(nameOf(pod));
-  return [{ ordinal, actions: [{ type: 'update-pod', pod: marked, claims }] }];
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
