@@ -27,7 +27,7 @@ import { nextPullDeadlineMs } from './rollout/pending-pods.ts';
 import { pendingWork } from './rollout/pending-work.ts';
 import { nextHealthChangeMs } from './rollout/pod-health.ts';
 import { reportProgress, type ProgressInput, type UpdateProgress } from './rollout/progress.ts';
-import { rolloutRecord } from './rollout/record.ts';
+import { recordsNextMember, rolloutRecord } from './rollout/record.ts';
 import { recreateProgress } from './rollout/recreate.ts';
 import { markSurgeMembers, withAddedOrdinals, withSurge } from './rollout/surge.ts';
 import { planVerify, verificationOf, withUnverifiedMembers } from './rollout/verify.ts';
@@ -85,10 +85,12 @@ export function withOrdinalSetSteps(
   // cannot be created must not block them.
   const stages = [...hooks, ...writes, planClaimAnnotations(snapshot, writes)];
 
+  const rollout = rolloutRecord(snapshot, found, allowed.stages);
   const progress = progressOf(snapshot, found, {
     counted,
     isGrowing: growth.isUnderWay,
     verification,
+    reachesNextMember: recordsNextMember(snapshot, rollout),
     waits: wanted.waits,
   });
   const leaderMs = rivalLeadersDueMs(snapshot.leader) ?? noLeaderDueMs(counted) ?? 0;
@@ -110,7 +112,6 @@ export function withOrdinalSetSteps(
     snapshot.set.status?.leftMembers ? nextStableMs(snapshot, members) : undefined,
     removalDueMs(snapshot, condemned),
   );
-  const rollout = rolloutRecord(snapshot, found, allowed.stages);
   const status = { ...progress.status, ...(rollout && { rollout }) };
   return {
     ...allowed,

@@ -45,13 +45,15 @@ export interface ProgressInput {
   /** Why a leader that is to be removed stays. */
   readonly held: string | undefined;
   readonly pending: PendingWork | undefined;
+  /** This plan takes a further member down for the update. */
+  readonly reachesNextMember: boolean;
 }
 
 /** Adds the status fields that only an OrdinalSet has. */
 export function reportProgress(
   snapshot: Snapshot,
   members: readonly Member[],
-  { counted, verification, isGrowing, held, pending }: ProgressInput,
+  { counted, verification, isGrowing, held, pending, reachesNextMember }: ProgressInput,
 ): UpdateProgress {
   const { set, revisions, nowMs } = snapshot;
   const selector = parsedSelector(set.spec?.selector);
@@ -113,7 +115,7 @@ export function reportProgress(
   if (ahead && !members.some(({ unavailable }) => unavailable)) {
     return reported('Waiting', `${ahead.object} of the rollout group comes first`);
   }
-  return followDeadline(snapshot, { told, members }, withCondition);
+  return followDeadline(snapshot, { told, members, reachesNextMember }, withCondition);
 }
 
 /** `finishStatus` advances the current revision only after this plan, which is no hold. */
@@ -178,15 +180,23 @@ function reasonForThisSpec({ metadata, status }: AnySet): string | undefined {
   return status?.observedGeneration === metadata.generation ? before?.reason : undefined;
 }
 
+interface DeadlineInput extends Pick<ProgressInput, 'reachesNextMember'> {
+  readonly told: AnySetStatus;
+  readonly members: readonly Member[];
+}
+
 function followDeadline(
   snapshot: Snapshot,
-  { told, members }: { told: AnySetStatus; members: readonly Member[] },
+  { told, members, reachesNextMember }: DeadlineInput,
   withCondition: (progress: Progress) => AnySetStatus,
 ): UpdateProgress {
   const { set, nowMs } = snapshot;
   const seconds = progressDeadlineSeconds(set);
   const before = findCondition(set.status?.conditions, 'Progressing');
-  const isProgress = hasAdvanced(set.status, told) || hasFinishedStarting(snapshot, members);
+  // After a long wait for the PDB, the next member would otherwise fail as soon as its pod is gone.
+  const goesOn = reachesNextMember && !hasFailedMember(snapshot, members);
+  const isProgress =
+    goesOn || hasAdvanced(set.status, told) || hasFinishedStarting(snapshot, members);
   const sinceMs = isProgress ? nowMs : parseTime(before?.lastUpdateTime);
   const endMs = (sinceMs ?? nowMs) + seconds * 1000;
   const dueAtMs = nowMs < endMs ? endMs : lastChanceMs(snapshot, members, endMs);

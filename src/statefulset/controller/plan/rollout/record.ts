@@ -10,6 +10,7 @@ import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { keepsRevision } from '../membership/restart-to-leave.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
+import { listedOrdinals } from '../ordinals.ts';
 import type { Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { startingMembers, failsToStart } from './failed-revision.ts';
 import { quorumLostMs } from './held-back.ts';
@@ -74,6 +75,12 @@ export function rolloutRecord(
   });
   const lostMs = quorumLostMs(downMembers.trial);
   return lostMs === undefined ? rollout : { ...rollout, quorumLostTime: formatTime(lostMs) };
+}
+
+/** True if the record lists a member as updated that the stored one does not. */
+export function recordsNextMember(snapshot: Snapshot, rollout: AnySetStatus['rollout']): boolean {
+  const { updated } = historyOf(snapshot);
+  return [...listedOrdinals(rollout?.updated)].some((ordinal) => !updated.has(ordinal));
 }
 
 interface RolloutMembers extends Record<'updated' | 'working' | 'starting', number[]> {
