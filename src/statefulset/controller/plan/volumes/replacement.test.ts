@@ -82,3 +82,19 @@ it('OS-414: a member with a lost volume is replaced only after afterSeconds', ()
   expect(steps(['ready', 'unready', 'ready'], { lostMs: 59_000 })).toBe('- - -');
   expect(steps(['ready', 'unready', 'ready'], { lostMs: 60_000 })).toBe('- prepare -');
 });
+
+it('OS-413: an extra member raises the quorum for a replacement only once it has started', () => {
+  const stepOfLost = (startedMembers: string) => {
+    const hooks = { leave: { command: ['leave'] } };
+    const spec = { ...parallel, replicas: 4, volumeClaimTemplates, hooks };
+    const set = { ...buildOrdinalSet(spec), status: { replicas: 4, startedMembers } };
+    const pods = members(set, ['ready', 'ready', 'pending', 'pending']);
+    pods[3]!.metadata.annotations = { 'apps.ordinal.dev/extra': 'true' };
+    const annotations = { [REPLACE_VOLUME_ANNOTATION]: 'true' };
+    const claim = claimsIn([2, 3].map((at) => storedClaim(`data-web-${at}`, { annotations })));
+    const snapshot = { ...buildSnapshot(set, pods), claim };
+    const { members: all } = findMembers(snapshot);
+    return volumeReplacementStepOf(snapshot, all[2]!, all)?.step;
+  };
+  expect([stepOfLost('0-2'), stepOfLost('0-3')]).toEqual(['delete', 'held']);
+});

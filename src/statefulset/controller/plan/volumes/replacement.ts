@@ -10,6 +10,10 @@ import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-vol
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import type { Member } from '../member.ts';
 import { deletionOrHookAction } from '../membership/hooks.ts';
+import { startedMembersOf } from '../membership/started-members.ts';
+import { listedOrdinals } from '../ordinals.ts';
+import { hasStarted } from '../rollout/pod-health.ts';
+import { isSurgeMember } from '../rollout/surge.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
 import { isStable } from './stable-members.ts';
 
@@ -64,15 +68,22 @@ function hasBegun(snapshot: Snapshot, member: Member): boolean {
   return isMarked && (isShort || claims.some(isTerminating));
 }
 
+/** An extra member of an update has no vote until it has run, which a lost volume prevents. */
+function lacksVote({ set }: Snapshot, { pod, ordinal }: Member): boolean {
+  if (!pod || !isSurgeMember(pod) || hasStarted(pod)) return false;
+  return !startedMembersOf(set).has(ordinal) && !listedOrdinals(set.status?.members).has(ordinal);
+}
+
 /**
  * True if the member's replacement may begin. Enough other members must have the data, and a member
  * that was replaced earlier blocks the next one until it has stayed ready.
  */
 function mayBegin(snapshot: Snapshot, member: Member, members: readonly Member[]): boolean {
   const { set, revisions } = snapshot;
-  const replicas = set.spec?.replicas ?? 1;
+  const voters =
+    (set.spec?.replicas ?? 1) - members.filter((other) => lacksVote(snapshot, other)).length;
   const others = members.filter((other) => other !== member);
-  const needed = Math.max(quorumSize(set.spec?.minAvailable ?? 'Majority', replicas), 1);
+  const needed = Math.max(quorumSize(set.spec?.minAvailable ?? 'Majority', voters), 1);
   const hasData = (other: Member) => isStable(snapshot, other);
   if (others.filter(hasData).length < needed) return false;
   const isFirst = (other: Member) => isDue(snapshot, other) && other.ordinal < member.ordinal;
