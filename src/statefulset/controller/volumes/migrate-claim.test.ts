@@ -105,6 +105,23 @@ it.each(['beforeRequest', 'beforeReply'] as const)(
   60_000,
 );
 
+it('OS-406: the new PVC changes once more, so that Kubernetes repeats a binding that has failed', async () => {
+  const cluster = new Cluster(kit);
+  await kit.create({ replicas: 1, volumeMigration: {}, volumeClaimTemplates: templateOf('slow') });
+  await cluster.turn();
+  const writes: string[] = [];
+  kit.api.beforeRequest = (request) => {
+    if (isOfEngine(request) && /claims(\/data-web-0)?$/.test(request.path))
+      writes.push(request.method);
+  };
+  await kit.change(({ spec }) => void (spec!.volumeClaimTemplates = templateOf('fast')));
+  for (let turn = 0; turn < 30 && cluster.written === 'x'; turn++) await cluster.turn();
+  expect(writes.slice(writes.indexOf('DELETE'))).toEqual(['DELETE', 'POST', 'PUT']);
+  await kit.pass(MIN_READY_MS);
+  const { metadata } = kit.api.get(persistentVolumeClaims, { namespace, name: 'data-web-0' })!;
+  expect(metadata.annotations).not.toHaveProperty(['apps.ordinal.dev/awaited-binding']);
+});
+
 it("OS-405: a member keeps running, and an event gives the cause, if the migration's helper pod is refused", async () => {
   const cluster = new Cluster(kit);
   const volumeMigration = { image: 'busybox' };

@@ -96,6 +96,9 @@ export interface MigrationContext {
  */
 const REFUSAL = 'apps.ordinal.dev/migration-refused';
 
+/** On the PVC with the new volume, until the migration is finished. Nothing reads it. */
+const AWAITED_BINDING = 'apps.ordinal.dev/awaited-binding';
+
 type Step = (migration: ClaimMigration, context: MigrationContext) => Promise<void>;
 
 const STEPS: Readonly<Record<ClaimMigration['step'], Step>> = {
@@ -328,6 +331,23 @@ async function handOver(migration: ClaimMigration, context: MigrationContext): P
     throw new Error(`another PVC of this name was created; ${nameOf(next)} has the data`);
   }
   await removeClaim(client, next, { is: 'stored', at: `PVC ${nameOf(claim)}` });
+  await hastenBinding(claim, context);
+}
+
+/**
+ * Two workers of Kubernetes' volume controller mark a reserved volume Bound. If the one that binds
+ * the PVC loses that conflict, it waits up to 15 s for its resync, unless the PVC changes.
+ */
+async function hastenBinding(claim: PersistentVolumeClaim, context: MigrationContext) {
+  const claims = context.client.resource(persistentVolumeClaims);
+  const found = await claims.get(namespacedName(claim));
+  if (found.status?.phase === 'Bound') return;
+  const annotations = { ...found.metadata.annotations, [AWAITED_BINDING]: 'true' };
+  // After a conflict, the PVC has changed anyway.
+  const written = await claims
+    .update({ ...found, metadata: { ...found.metadata, annotations } })
+    .catch(ignoring(isConflict));
+  if (written) record(context, written);
 }
 
 /** OS-423: stores the labels and annotations of the old PVC before it is deleted. */
@@ -348,7 +368,11 @@ async function finish({ claim }: ClaimMigration, context: MigrationContext): Pro
   const { client, events } = context;
   const claims = client.resource(persistentVolumeClaims);
   const found = await claims.get(namespacedName(claim));
-  const { [OLD_VOLUME_ANNOTATION]: old = '', ...annotations } = found.metadata.annotations ?? {};
+  const {
+    [OLD_VOLUME_ANNOTATION]: old = '',
+    [AWAITED_BINDING]: _,
+    ...annotations
+  } = found.metadata.annotations ?? {};
   const [from = ''] = old.split(' ');
   if (from !== found.spec?.volumeName) await restoreReclaimPolicy(client, from, found);
   record(context, await claims.update({ ...found, metadata: { ...found.metadata, annotations } }));
