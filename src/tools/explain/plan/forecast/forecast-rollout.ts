@@ -16,7 +16,7 @@ import type { ClusterFacts } from '../facts.ts';
 import { createSchedulingSimulator } from '../pods/explain-placement.ts';
 import { truncatedListText, type Reason, type Step } from '../reason.ts';
 import { snapshotOf } from '../sets/engine-view.ts';
-import { explainWait } from '../sets/explain-gate.ts';
+import { explainWait, rangeOf } from '../sets/explain-gate.ts';
 import { isLeavingWait, stepsForFailingLeave } from '../sets/explain-leaving.ts';
 import { explainTemplateReverts } from '../sets/outdated-pods.ts';
 import { hasNewTemplate } from '../sets/replacement.ts';
@@ -145,7 +145,7 @@ export function rolloutOf(
     ...(waitingRemovals.length > 0 && { waitingRemovals }),
     stuck: [
       ...left.map((pod) => stepForBroken(pod, snapshot)),
-      ...seen.waits.flatMap((wait) => blockedRemoval(snapshot, wait)),
+      ...seen.waits.flatMap((wait) => blockedRemoval({ ...snapshot, pods: seen.pods }, wait)),
       ...stepsForFailingLeave(snapshot, seen.waits),
       ...[...seen.blocked].map(stepForBlocked),
       ...revertStep(set, reverts),
@@ -212,7 +212,8 @@ function waitingRemovalsOf(set: AnySet, remaining: readonly Pod[]): string[] {
 /** Explains what the members that a scale-down cannot remove wait for. */
 function blockedRemoval(snapshot: Snapshot, wait: Wait): Step[] {
   const { set } = snapshot;
-  const { gate, ordinals, waitsFor } = wait;
+  const { gate, waitsFor } = wait;
+  const ordinals = gate === 'QuorumNeeded' ? rangeOf(wait) : wait.ordinals;
   if (!ordinals || desiredOrdinals(set).indexOf(ordinals.first) >= 0) return [];
   const hasOwnStep = isLeavingWait(wait) || HOLDS.includes(gate);
   if (hasOwnStep || gate === 'HigherCondemned') return [];
@@ -222,7 +223,10 @@ function blockedRemoval(snapshot: Snapshot, wait: Wait): Step[] {
     return [{ how, commands: [] }];
   }
   const reason = explainWait(snapshot, wait);
-  return reason ? [{ how: `${who}: ${reason.message}`, commands: [] }] : [];
+  if (!reason) return [];
+  const [remedy] = gate === 'QuorumNeeded' && !reason.byItself ? reason.opens : [];
+  const how = [`${who}: ${reason.message}`, remedy?.how ?? []].flat().join('; ');
+  return [{ how, commands: remedy?.commands ?? [] }];
 }
 
 const rangeText = (set: AnySet, { first, last }: NonNullable<Wait['ordinals']>) =>

@@ -28,6 +28,7 @@ import { setWaitKey } from '../../../../statefulset/controller/plan/waits/waits.
 import { kubectl, patchCommand, type Command, whyCommand } from '../command.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { explainLeavingPod, explainPendingLeave } from './explain-leaving.ts';
+import { explainQuorumWait } from './explain-quorum.ts';
 import { updatePaceText, restartAdviser } from './restarts.ts';
 
 /** Gates about a pod's own state and PVCs, which explain-pod.ts explains. */
@@ -59,6 +60,13 @@ const OF_ONE: ReadonlySet<GateName> = new Set([
   'HookRefused',
   'QuorumOfAll',
 ]);
+
+/** The ordinals of the pods that wait. */
+export function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {
+  if (ordinals) return ordinals;
+  const { ordinal } = parsePodName(object.slice(object.indexOf('/') + 1));
+  return { first: ordinal, last: ordinal };
+}
 
 /** Returns undefined for gates that are explained elsewhere. */
 export function explainWait(snapshot: Snapshot, wait: Wait): Reason | undefined {
@@ -110,6 +118,8 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
         message: `it keeps its old template, also in a new pod, while ${name} tries the new one`,
         opens: `see ${name}`,
       };
+    case 'QuorumNeeded':
+      return explainQuorumWait(snapshot, rangeOf(wait).first);
     case 'StopOrder':
       return {
         message: `the set is stopped, and it stops after ${name}`,
@@ -300,11 +310,6 @@ function tellOrdinal(
           }
         : { message: 'its CPU and memory are being resized in place', opens: 'wait for its node' };
     }
-    case 'QuorumNeeded':
-      return {
-        message: 'deleting it would leave fewer than minAvailable members ready',
-        opens: 'wait for another member to become ready',
-      };
     case 'QuorumOfAll':
       return tellNoSpareMember(set);
     case 'GroupTurn':

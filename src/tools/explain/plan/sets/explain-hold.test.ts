@@ -1,4 +1,5 @@
 // What `why` says while a hold keeps a set without its quorum, and what its steps achieve.
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
@@ -28,7 +29,7 @@ import { explainSet } from './explain-set.ts';
 const kind = ordinalSetKind({ featureGates: new Map(), emulatedVersion: '1.36' });
 const kit = useController(DEFAULT_OPTIONS, kind);
 
-function hold() {
+function explained() {
   const facts = buildFacts({
     nowMs: kit.clock.now(),
     nodes: undefined,
@@ -36,13 +37,28 @@ function hold() {
     claims: kit.api.list(persistentVolumeClaims, namespace),
     revisions: kit.api.list(controllerRevisions, namespace),
   });
-  const { waits } = explainSet(kind.read(kit.set()), facts);
-  return waits.find(({ reason }) => reason === 'HeldWithoutQuorum');
+  return explainSet(kind.read(kit.set()), facts);
 }
 
-async function followSteps(kubelet: KubeletModel): Promise<void> {
-  for (const { args } of hold()!.opens.flatMap(({ commands }) => commands)) {
-    const names = args.slice(2, args.indexOf('-n'));
+const hold = () => explained().waits.find(({ reason }) => reason === 'HeldWithoutQuorum');
+
+/** The steps in the order in which `why` prints them. */
+function printedSteps() {
+  const { waits, members } = explained();
+  return [...waits, ...members.flatMap((member) => member.waits)].flatMap(({ opens }) => opens);
+}
+
+const printedVerbs = () =>
+  printedSteps().flatMap(({ commands }) => commands.map(({ args }) => args[0]));
+
+const commandsOfHold = () =>
+  hold()!
+    .opens.flatMap(({ commands }) => commands.map(({ args }) => args))
+    .filter(([verb]) => verb !== 'rollout');
+
+async function followSteps(kubelet: KubeletModel, commands = commandsOfHold()): Promise<void> {
+  for (const args of commands) {
+    const names = args.filter((word) => /^web-\d$/.test(word));
     if (args[0] === 'patch') {
       const patch = { type: 'merge', body: JSON.parse(args.at(-1)!) } as const;
       await kit.client.resource(kind.resource).patch({ namespace, name: 'web' }, patch);
@@ -58,9 +74,9 @@ async function followSteps(kubelet: KubeletModel): Promise<void> {
   }
 }
 
-async function expectStepsToWork(kubelet: KubeletModel): Promise<void> {
+async function expectStepsToWork(kubelet: KubeletModel, commands = commandsOfHold()) {
   const { updateStrategy, podManagementPolicy } = kind.read(kit.set()).spec!;
-  await followSteps(kubelet);
+  await followSteps(kubelet, commands);
   await kubelet.runUntil(kubelet.seconds + 20);
   expect([kubelet.serves, hold()]).toEqual([true, undefined]);
   await kubelet.runUntil(kubelet.seconds + 260, () => !kubelet.serves);
@@ -102,15 +118,63 @@ it('OS-342: pods that only lack nodes are told to get nodes, and not a faulty ed
   expect([kubelet.serves, hold()]).toEqual([true, undefined]);
 });
 
-it('OS-342: the steps end a hold if only a webhook gives the new template nodes', async () => {
+it("OS-342: the reference's steps end a hold if only a webhook gives the new template nodes", async () => {
   const story = NEEDED_EDITS['a new pool, and an init container waits for a peer'];
   const kubelet = await beginStory(kit, { ...story, edit: {} });
   await kubelet.runUntil(500);
-  expect([kubelet.serves, hold()?.opens[1]?.how]).toEqual([
-    false,
-    expect.stringMatching(/^only if a webhook/),
-  ]);
+  expect([kubelet.serves, commandsOfHold()]).toEqual([false, []]);
+  const [, heading, page] = /see "(.*)" in (.*)$/.exec(hold()!.opens.at(-1)!.how)!;
+  const [, block] = readFileSync(page!, 'utf8').split(`# ${heading}\n`)[1]!.split('```');
+  const lines = block!.match(/(?<=^kubectl ).*/gm)!;
+  const commands = lines.map((line) =>
+    line.replaceAll("'", '').replaceAll('db-', 'web-').split(' '),
+  );
+  await expectStepsToWork(kubelet, commands);
+});
+
+const CRASHING = FAULTY_EDITS['a drain during a rollout that crashes'];
+const CANARY = {
+  updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 2 } },
+} as const;
+
+it('OS-342: while a canary crashes, the steps roll back, and none lowers the partition', async () => {
+  const kubelet = await beginStory(kit, { ...CRASHING, spec: CANARY });
+  expect(printedVerbs()).toContain('rollout');
+  expect(printedVerbs()).not.toContain('patch');
+  // The quorum is lost, and the one member that is left is ready without it.
+  kubelet.circumstances = { ...CRASHING, lacksReadinessProbe: true };
+  await kubelet.runUntil(460);
+  expect(hold()?.opens[0]?.how).toMatch(/web-2 crashes with the new template/);
+  expect(printedVerbs()[0]).toBe('rollout');
+  expect(printedVerbs()).not.toContain('patch');
+});
+
+it('OS-342: a member that may crash for lack of its peers leaves the update to the last steps', async () => {
+  const story = NEEDED_EDITS['the ConfigMap is pruned, and members exit without a peer'];
+  const kubelet = await beginStory(kit, { ...story, edit: {} });
+  await kubelet.runUntil(260);
+  const [obstacle, rollback, update, restore] = hold()!.opens;
+  expect(obstacle?.how).toMatch(/^web-2 crashes .* first remove the cause that keeps web-0, web-1/);
+  expect(rollback?.commands[0]?.args.slice(0, 2)).toEqual(['rollout', 'undo']);
+  expect(update?.how).toMatch(/^only if its log shows that it fails for lack of its peers/);
+  expect(restore?.how).toMatch(/kubectl patch keeps the strategy's fields/);
   await expectStepsToWork(kubelet);
+});
+
+it('OS-342: no pod says that no action is needed below a hold that needs action', async () => {
+  const story = NEEDED_EDITS['the old image hangs, and web-2 has no node'];
+  const kubelet = await beginStory(kit, story);
+  await kubelet.runUntil(100);
+  kubelet.circumstances = {
+    ...story,
+    hasNode: () => true,
+    hasVolumes: (pod) => nameOf(pod) !== 'web-2',
+  };
+  await kubelet.runUntil(106);
+  expect(hold()?.byItself).toBe(false);
+  const steps = printedSteps().map(({ how }) => how);
+  expect(steps).toContain('see the steps for the set');
+  expect(steps).not.toContain('no action is needed');
 });
 
 it.each([10, 50, 300])(

@@ -3,7 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { isStopped, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { findMembers } from '../../../../statefulset/controller/plan/find-members.ts';
 import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
@@ -32,13 +32,22 @@ import {
   lacksQuorum,
 } from '../../../../statefulset/controller/plan/rollout/trial.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
-import { makeReason, truncatedListText, type Reason } from '../reason.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { makeReason, truncatedListText, type Reason, type Step } from '../reason.ts';
+import { failingMemberOf, rollbackSteps } from './failing-member.ts';
 import { mayForceRollout, updateNowSteps } from './forced-rollout.ts';
 import { explainRepelled } from './repelling-pods.ts';
 
 /** Each look into the future plans the whole set, so only so many moments are tried. */
 const MOMENTS_MAX = 24;
 
+const IF_NEEDED = 'if these pods need the new template, give it to them now';
+const IF_PEERS_LACK =
+  'only if its log shows that it fails for lack of its peers, give these pods the new template too';
+const ABOUT_WEBHOOKS = {
+  how: 'if a webhook places the pods of the new template on other nodes, see "Placement by a webhook" in docs/reference/ordinalset.md',
+  commands: [],
+};
 const CHECK_FIRST =
   'Check it first: with a faulty one, they stay down even when their present trouble ends';
 
@@ -49,7 +58,7 @@ interface Ending {
   readonly atMs?: number;
 }
 
-export function explainHold(snapshot: Snapshot): Reason[] {
+export function explainHold(snapshot: Snapshot, facts: ClusterFacts): Reason[] {
   const { set, revisions, nowMs } = snapshot;
   if (set.kind !== 'OrdinalSet' || isStopped(set) || isTerminating(set)) return [];
   const running = runningSnapshot(snapshot);
@@ -85,41 +94,59 @@ export function explainHold(snapshot: Snapshot): Reason[] {
   // The quorum may need a member below the partition, so the steps include it from the beginning.
   const pods = [below, held].flatMap((group) => (group.some(isStuck) ? group : []));
   const text = clauses.map((clause) => clause.text).join('. It also keeps it ');
-  return [holdReason(snapshot, pods, { ...clauses.at(-1), text })];
+  return [holdReason(snapshot, { ...clauses.at(-1), text, pods }, facts)];
 }
 
 const namesOf = (pods: readonly Pod[]) => truncatedListText(pods.map(nameOf));
 
-function holdReason(snapshot: Snapshot, held: readonly Pod[], { text, atMs }: Ending): Reason {
-  const { set, pods } = snapshot;
+interface Hold extends Ending {
+  readonly pods: readonly Pod[];
+}
+
+function holdReason(snapshot: Snapshot, hold: Hold, facts: ClusterFacts): Reason {
+  const { pods: held, text, atMs } = hold;
+  const failing = failingMemberOf(snapshot);
   const lacksOnlyNodes =
-    set.status?.failedRevision === undefined &&
+    snapshot.set.status?.failedRevision === undefined &&
     held.every((pod) => waitsForNode(pod) && !mayFitOtherNodes(snapshot, pod));
-  if (lacksOnlyNodes) return lackOfNodes(set, held);
-  const repelled = pods.find((pod) => explainRepelled(pod, snapshot));
+  // The hold is not what keeps these pods down, and it protects them from a faulty edit.
+  if (lacksOnlyNodes) {
+    const reason = makeReason('HeldWithoutQuorum', {
+      message: `the set lacks its quorum, because there is no node for ${namesOf(held)}, and the new template changes nothing that the scheduler reads`,
+      opens: `provide nodes for these pods, which keep their old template${failing ? `, while ${failing.text}` : ''}`,
+    });
+    const rollback = failing ? rollbackSteps(snapshot, facts) : [];
+    return { ...reason, opens: [...reason.opens, ...rollback, ABOUT_WEBHOOKS] };
+  }
+  const obstacle = `first remove the cause that keeps ${namesOf(held)} down, which is named below`;
   const reason = makeReason('HeldWithoutQuorum', {
     message: `the set lacks its quorum, and keeps the new template ${text}`,
-    opens: repelled
-      ? `see the steps for ${nameOf(repelled)}`
-      : "remove the cause that keeps these pods down, because the set's operator would revert the steps that update them now",
+    opens: failing ? `${failing.text}, so ${obstacle}` : obstacle,
     opensAt: atMs === undefined ? undefined : formatTime(atMs),
     byItself: atMs !== undefined,
   });
-  if (repelled || !mayForceRollout(set)) return reason;
-  const introduction = `if these pods need the new template, give it to them now. ${CHECK_FIRST}`;
-  return { ...reason, opens: updateNowSteps(set, held, introduction) };
+  if (!failing) return { ...reason, opens: updateSteps(snapshot, held, IF_NEEDED) };
+  const lastResort = failing.mayLackPeers ? updateSteps(snapshot, held, IF_PEERS_LACK) : [];
+  return { ...reason, opens: [...reason.opens, ...rollbackSteps(snapshot, facts), ...lastResort] };
 }
 
-/** The hold is not what keeps these pods down, and it protects them from a faulty edit. */
-function lackOfNodes(set: AnySet, held: readonly Pod[]): Reason {
-  const reason = makeReason('HeldWithoutQuorum', {
-    message: `the set lacks its quorum, because there is no node for ${namesOf(held)}, and the new template changes nothing that the scheduler reads`,
-    opens: 'provide nodes for these pods, which keep their old template',
-    byItself: false,
-  });
-  if (!mayForceRollout(set)) return reason;
-  const introduction = `only if a webhook places the pods of the new template on other nodes, give it to them now. ${CHECK_FIRST}`;
-  return { ...reason, opens: [...reason.opens, ...updateNowSteps(set, held, introduction)] };
+function updateSteps(snapshot: Snapshot, held: readonly Pod[], condition: string): Step[] {
+  const { set, pods } = snapshot;
+  const repelled = pods.find((pod) => explainRepelled(pod, snapshot));
+  if (repelled) return [{ how: `see the steps for ${nameOf(repelled)}`, commands: [] }];
+  if (mayForceRollout(set)) return updateNowSteps(set, held, `${condition}. ${CHECK_FIRST}`);
+  const how =
+    "remove the cause that keeps these pods down, because the set's operator would revert the steps that update them now";
+  return [{ how, commands: [] }];
+}
+
+/** A pod that is only starting does not make up for a hold that the user has to end. */
+export function belowHold(reason: Reason, holds: readonly Reason[]): Reason {
+  if (holds.every(({ byItself }) => byItself)) return reason;
+  const opens = reason.opens.map((step) =>
+    step.how === 'no action is needed' ? { ...step, how: 'see the steps for the set' } : step,
+  );
+  return { ...reason, opens };
 }
 
 function endingOf(snapshot: Snapshot, downMembers: DownMembers | undefined): Ending {

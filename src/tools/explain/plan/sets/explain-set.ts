@@ -14,14 +14,10 @@ import { desiredOrdinals, isClaimOfSet, podNameOf } from '../../../../core/api/o
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
-import {
-  ordinalOf,
-  parsePodName,
-  revisionOf,
-} from '../../../../statefulset/controller/plan/identity.ts';
+import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { memberPodsOf, plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
-import type { Plan, Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
+import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import {
   nameCollisionsOf,
   claimCollisionMessage,
@@ -48,8 +44,8 @@ import { editedObjectOf } from './edited-object.ts';
 import { snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';
-import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
-import { explainHold } from './explain-hold.ts';
+import { explainWait, blocksOnlyOwnPod, rangeOf } from './explain-gate.ts';
+import { belowHold, explainHold } from './explain-hold.ts';
 import { explainLeader } from './explain-leader.ts';
 import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
 import { notesOnKeptClaims, troubleOfHelper } from './explain-migration.ts';
@@ -58,6 +54,7 @@ import { explainRival } from './explain-rival.ts';
 import { explainRollback } from './explain-rollback.ts';
 import { explainSetWaits } from './explain-set-waits.ts';
 import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
+import { withoutSpreading } from './failing-member.ts';
 import { notesOnHeldFields } from './held-fields.ts';
 import { mergeMembers } from './merge-members.ts';
 import { explainOutdated } from './outdated-pods.ts';
@@ -111,6 +108,8 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
   const gates = gatesByOrdinal(snapshot, decided, facts);
   const creations = creationsOf(snapshot, decided, facts);
   const outdated = explainOutdated(snapshot, facts);
+  const holds = explainHold(snapshot, facts);
+  const revised = (reason: Reason) => belowHold(withoutSpreading(reason, snapshot, facts), holds);
   const owing = decided.waits.flatMap((wait) =>
     wait.gate === 'LeaveNeedsPod' ? rangeOf(wait).first : [],
   );
@@ -120,6 +119,9 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
     const overriding = outdated.get(ordinal);
     // A pod that blocks its own replacement is not reported as waiting for others.
     const others = own.some(isStuck) ? [] : (gates.get(ordinal) ?? []);
+    const reasons = overriding
+      ? [overriding, ...(pod ? explainPod(pod, facts) : [])]
+      : [...own, ...others];
     const state = stateOf(pod);
     const since = pod && state !== 'ready' ? stateSince(pod) : undefined;
     return {
@@ -127,13 +129,11 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
       ordinals: { first: ordinal, last: ordinal },
       state,
       ...(since === undefined ? {} : { since }),
-      waits: overriding
-        ? [overriding, ...(pod ? explainPod(pod, facts) : [])]
-        : [...own, ...others],
+      waits: reasons.map(revised),
     };
   });
   const members = mergeMembers(reports);
-  const whole = [...explainSetWaits(snapshot, decided), ...explainHold(snapshot)];
+  const whole = [...explainSetWaits(snapshot, decided), ...holds];
   const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
   const service = explainSetService(set, facts, isQuiet);
   const peers = explainPeerDnsWait(snapshot, members, facts);
@@ -162,6 +162,7 @@ function explainStopped(snapshot: Snapshot, decided: Plan, facts: ClusterFacts):
   const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
   const gates = gatesByOrdinal(snapshot, decided, facts);
   const creations = creationsOf(snapshot, decided, facts);
+  const holds = explainHold(snapshot, facts);
   const ordinals = [...pods.keys(), ...creations.keys()].toSorted((a, b) => a - b);
   const reports = ordinals.map((ordinal): MemberReport => {
     const pod = pods.get(ordinal);
@@ -170,14 +171,10 @@ function explainStopped(snapshot: Snapshot, decided: Plan, facts: ClusterFacts):
       object: podWaitKey(podNameOf(set, ordinal)),
       ordinals: { first: ordinal, last: ordinal },
       state: stateOf(pod),
-      waits: [...own, ...(gates.get(ordinal) ?? [])],
+      waits: [...own, ...(gates.get(ordinal) ?? [])].map((reason) => belowHold(reason, holds)),
     };
   });
-  const waits = [
-    ...explainSetWaits(snapshot, decided),
-    ...explainStop(snapshot),
-    ...explainHold(snapshot),
-  ];
+  const waits = [...explainSetWaits(snapshot, decided), ...explainStop(snapshot), ...holds];
   const notes = [...notesOnStop(snapshot), ...notesOnReleased(set, facts)];
   return {
     object: `${set.kind}/${nameOf(set)}`,
@@ -308,12 +305,6 @@ function gatesByOrdinal(
     }
   }
   return found;
-}
-
-function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {
-  if (ordinals) return ordinals;
-  const { ordinal } = parsePodName(object.slice(object.indexOf('/') + 1));
-  return { first: ordinal, last: ordinal };
 }
 
 /** The reasons, by ordinal, why pods that no gate blocks are still missing. */

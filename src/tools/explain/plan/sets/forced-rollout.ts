@@ -13,6 +13,7 @@ import { isBelowPartition } from '../../../../statefulset/controller/plan/rollou
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { kubectl, objectArguments, patchCommand, plainKubectl, type Command } from '../command.ts';
 import type { Step } from '../reason.ts';
+import { failingMemberOf } from './failing-member.ts';
 
 const runsUnready = (pod: Pod, nowMs: number) =>
   isBroken(pod, nowMs) &&
@@ -32,15 +33,21 @@ function restoredStrategy(set: AnySet, updateStrategy = set.spec?.updateStrategy
   return patchCommand(set, { spec: { updateStrategy, ...policyOf(set, 'OrderedReady') } });
 }
 
+const KEEPS_FIELDS =
+  "kubectl patch keeps the strategy's fields afterwards, so server-side apply needs --force-conflicts to change one, and cannot remove it";
+
 /** Below the partition, a lost pod would get the old template again (SS-421). */
 function restoringStep(set: AnySet, updated: readonly Pod[]): Step {
   const lowest = Math.min(...updated.map(ordinalOf));
   if (!isBelowPartition(set, lowest))
-    return { how: 'then restore the strategy:', commands: [restoredStrategy(set)] };
+    return {
+      how: `then restore the strategy. ${KEEPS_FIELDS}:`,
+      commands: [restoredStrategy(set)],
+    };
   const strategy = set.spec?.updateStrategy;
   const rollingUpdate = { ...strategy?.rollingUpdate, partition: lowest - ordinalStart(set) };
   return {
-    how: 'then restore the strategy, with a partition that includes these pods in the update:',
+    how: `then restore the strategy, with a partition that includes these pods in the update. ${KEEPS_FIELDS}:`,
     commands: [restoredStrategy(set, { ...strategy, rollingUpdate })],
   };
 }
@@ -80,9 +87,10 @@ export function updateNowSteps(set: AnySet, old: readonly Pod[], introduction: s
  * only an outage ends the rollout, and an OrdinalSet never causes one by itself. Empty unless `pod`
  * is the first such member, so that the steps are printed once.
  */
-export function forcedRolloutSteps(pod: Pod, { set, pods, revisions, nowMs }: Snapshot): Step[] {
-  if (!mayForceRollout(set)) return [];
-  const isUpdated = (one: Pod) => revisionOf(one) === nameOf(revisions.update);
+export function forcedRolloutSteps(pod: Pod, snapshot: Snapshot): Step[] {
+  const { set, pods, revisions, nowMs } = snapshot;
+  if (!mayForceRollout(set) || failingMemberOf(snapshot)?.mayLackPeers === false) return [];
+  const isUpdated = (member: Pod) => revisionOf(member) === nameOf(revisions.update);
   if (pod !== pods.find((candidate) => isUpdated(candidate) && runsUnready(candidate, nowMs)))
     return [];
   const old = pods.filter((candidate) => !isUpdated(candidate)).map(nameOf);
@@ -103,7 +111,7 @@ export function forcedRolloutSteps(pod: Pod, { set, pods, revisions, nowMs }: Sn
       ],
     },
     {
-      how: 'then restore the strategy, also if the members have stayed down:',
+      how: `then restore the strategy, also if the members have stayed down. ${KEEPS_FIELDS}:`,
       commands: [restoredStrategy(set)],
     },
   ];
