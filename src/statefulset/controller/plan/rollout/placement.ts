@@ -3,20 +3,22 @@ import { aggregateResources } from '../../../../core/api/core/pod/pod-resources.
 import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { matchesOverridesAndVolumes } from '../new-pod.ts';
 import { templateAtRevision } from '../revisions.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { revisionNamed } from './history.ts';
 
-/** Undefined if the pod's revision is gone. */
-function templatesOf(snapshot: Snapshot, pod: Pod) {
+/** Undefined if the pod's revision is gone. `builtFor` has the overrides that the pod got. */
+function templatesOf(snapshot: Snapshot, pod: Pod, builtFor = snapshot.set) {
   const { set, revisions } = snapshot;
   const revision = revisionNamed(snapshot, revisionOf(pod));
   if (!revision) return undefined;
   return {
-    before: memberTemplate(set, ordinalOf(pod), templateAtRevision(set, revision)),
+    before: memberTemplate(builtFor, ordinalOf(pod), templateAtRevision(set, revision)),
     after: memberTemplate(set, ordinalOf(pod), templateAtRevision(set, revisions.update)),
   };
 }
@@ -31,10 +33,19 @@ export function changesPlacement(snapshot: Snapshot, pod: Pod): boolean {
   return !!templates && !semanticEqual(placementOf(templates.before), placementOf(templates.after));
 }
 
+const withoutOverrides = memoized((set: AnySet): AnySet => ({
+  ...set,
+  spec: set.spec && { ...set.spec, overrides: undefined },
+}));
+
 /** False if the update changes nothing that the scheduler reads, or only raises requests. */
 export function mayFitOtherNodes(snapshot: Snapshot, pod: Pod): boolean {
-  const templates = templatesOf(snapshot, pod);
-  if (!templates || !matchesOverridesAndVolumes(snapshot.set, pod, ordinalOf(pod))) return true;
+  // A pod has only a hash of its overrides, so any other earlier ones may have placed it elsewhere.
+  const builtFor = [snapshot.set, withoutOverrides(snapshot.set)].find((set) =>
+    matchesOverridesAndVolumes(set, pod, ordinalOf(pod)),
+  );
+  const templates = builtFor && templatesOf(snapshot, pod, builtFor);
+  if (!templates) return true;
   const { before, after } = templates;
   const requested = requestsOf(after);
   const asksForLess = Object.entries(requestsOf(before)).some(
