@@ -56,6 +56,8 @@ export class Site {
   readonly engine: SupervisedProcess;
   /** By the names of the others: its ways to them that are not open. */
   readonly cuts = new Map<string, Cut>();
+  /** The names of the others to which it has no link. */
+  readonly unlinked = new Set<string>();
   /** Writes that are on their way, for however long. */
   readonly held: (() => void)[] = [];
   isOn = false;
@@ -121,7 +123,7 @@ export class Site {
       const informers = createInformerFactory({ ...tools, logger });
       const links: LinkedClusters = {
         get: (name) => {
-          const other = name === this.name ? undefined : sites.get(name);
+          const other = name === this.name || this.unlinked.has(name) ? undefined : sites.get(name);
           const ownName = this.name;
           return (
             other && {

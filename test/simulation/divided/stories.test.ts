@@ -489,3 +489,53 @@ test('OS-114: a stalled set takes a remote member offline, and passes Retain on 
   const [claim] = sites.at('b').history.objects(persistentVolumeClaims).values();
   expect(claim!.metadata.ownerReferences).toBeUndefined();
 });
+
+test('OS-711: the home names a link that two copies lack, and no rollout waits for it', async () => {
+  await start({ names: ['a', 'b', 'c'] });
+  sites.at('b').unlinked.add('c');
+  sites.at('c').unlinked.add('b');
+  const clusters = ['a', 'b', 'c'].map((context, ordinals) => ({ context, ordinals }));
+  await sites.apply('a', { ...SPEC, clusters });
+  await untilSaid('a', 'ClustersReady', 'LinkMissing');
+  await sites.edit('a', () => ({ template: templateOf('app:2') }));
+  await until(() => rolloutState(readIn('a')).phase, 'Complete');
+  const [wait, ...others] = whyIn('a').waits;
+  expect([wait?.message, others]).toEqual([
+    expect.stringMatching(/^b cannot reach c \(there is no link/),
+    [],
+  ]);
+  expect(wait?.opens[0]?.commands[0]?.args).toEqual(['link', 'c', '--context', 'b']);
+  for (const site of sites.all) site.unlinked.clear();
+  await untilSaid('a', 'ClustersReady', 'AllAnswer');
+});
+
+test.each(['skips the hook', 'lifts the fence'])(
+  'OS-336: a member that must leave is in a fenced cluster, and the user %s',
+  async (remedy) => {
+    await startSet({ hooks: { leave: { command: ['leave'] } } });
+    const annotate = (assignment: string) => {
+      const [key, value = null] = assignment.split('=');
+      const body = { metadata: { annotations: { [key!]: value } } };
+      return sites.during(clientOf('a').resource(ordinalSets).patch(SET, { type: 'merge', body }));
+    };
+    sites.switchOff('b');
+    await untilSaid('a', 'ClustersReady', 'ClusterLost');
+    await sites.edit('a', () => ({ replicas: 2 }));
+    await annotate('apps.ordinal.dev/fenced=b');
+    await untilSaid('a', 'ClustersReady', 'Fenced');
+    await sites.pass(10_000);
+    const { waits } = whyIn('a');
+    expect(JSON.stringify([waits, sites.at('a').set?.status])).not.toContain('PVC was deleted');
+    expect(waits).toMatchObject([
+      { message: expect.stringMatching(/db-2, whose cluster b is fenced/) },
+    ]);
+    if (remedy === 'skips the hook') await annotate(waits[0]!.opens[0]!.commands[0]!.args.at(-1)!);
+    else {
+      sites.at('b').switchOn();
+      await annotate('apps.ordinal.dev/fenced');
+    }
+    await untilSaid('a', 'Progressing', 'Complete');
+    expect(sites.hooks).toEqual(remedy === 'skips the hook' ? [] : ['b db-2 leave']);
+    expect([whyIn('a').waits, sites.claims]).toEqual([[], expect.arrayContaining(['b/data-db-2'])]);
+  },
+);

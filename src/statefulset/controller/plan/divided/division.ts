@@ -138,11 +138,12 @@ function placed(observation: ClusterObservation, division: ClusterAssignment): C
   // OS-307, OS-321: a removed member that may have to start again stays in the cluster of its PVCs.
   const departing =
     set.status?.leader?.departing?.map(({ name }) => parsePodName(name).ordinal) ?? [];
-  for (const ordinal of [...departing, ...startedMembersOf(set)]) {
+  const started = startedMembersOf(set);
+  for (const ordinal of [...departing, ...started]) {
     const holder = clusterByOrdinal(division).get(ordinal);
-    if (!next.has(ordinal) && holder !== undefined && living.includes(holder)) {
-      next.set(ordinal, holder);
-    }
+    if (next.has(ordinal) || holder === undefined) continue;
+    // One that has yet to leave can still do so when its fence is lifted.
+    if (living.includes(holder) || started.has(ordinal)) next.set(ordinal, holder);
   }
   // Any pod pins its ordinal to its cluster, even if the set no longer owns it or it has not
   // started.

@@ -77,7 +77,9 @@ export function withClusterReports(
     return { ...report, ...(oldVolumes && { oldVolumes }) };
   });
   const before = findCondition(set.status?.conditions, CLUSTERS_READY);
-  const condition = { type: CLUSTERS_READY, ...verdictOf(clusters, status, troubles) };
+  const seenHere = verdictOf(clusters, status, troubles);
+  const verdict = (seenHere.status === 'True' && missingLinkOf(observation, clusters)) || seenHere;
+  const condition = { type: CLUSTERS_READY, ...verdict };
   const told = setCondition<AnySetCondition>(before && [before], condition, formatTime(nowMs));
   // Put this condition last, because users' scripts wait on the first condition in the list.
   const others = (status.conditions ?? []).filter(({ type }) => type !== CLUSTERS_READY);
@@ -153,6 +155,29 @@ function startFailureOf(pod: Pod): string | undefined {
   const causes = [placed?.reason === 'Unschedulable' ? placed : undefined, ...waiting];
   const cause = causes.find((candidate) => candidate?.message);
   return cause && `${nameOf(pod)}: ${cause.message}`;
+}
+
+export const LINK_MISSING = 'LinkMissing';
+
+/** The two clusters that the message of `LinkMissing` begins with. */
+export const unlinkedClustersIn = (message: string) =>
+  /^(.+?) cannot reach (.+?) \(/.exec(message)?.slice(1);
+
+/** The home sees only its own links, so it goes by what the copies report about each other. */
+function missingLinkOf({ self, set, seen }: ClusterObservation, own: readonly ClusterReport[]) {
+  if (set.status?.division?.home !== self) return undefined;
+  const answers = (name: string) =>
+    name !== self && own.some(({ context, state }) => context === name && state === 'Answers');
+  const gaps = own
+    .filter(({ context }) => answers(context))
+    .flatMap(({ context: from }) =>
+      (seen.get(from)?.set?.status?.clusters ?? [])
+        .filter(({ context, state }) => state === 'Refuses' && answers(context))
+        .map(({ context, message }) => `${from} cannot reach ${context} (${message})`),
+    );
+  if (gaps.length === 0) return undefined;
+  const message = `${gaps.join(', and ')}, so the loss of ${self} could end the quorum`;
+  return { status: 'False', reason: LINK_MISSING, message };
 }
 
 function verdictOf(

@@ -2,11 +2,22 @@
 // the status.
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { type AnySet, type ClusterReport } from '../../../../core/api/ordinal/any-set.ts';
-import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import type {
+  AnySet,
+  AnySetCondition,
+  ClusterReport,
+} from '../../../../core/api/ordinal/any-set.ts';
+import {
+  desiredOrdinals,
+  isBeyondReplicas,
+  podNameOf,
+} from '../../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import { clusterByOrdinal } from '../../../../statefulset/controller/plan/divided/division.ts';
+import {
+  clusterByOrdinal,
+  isFenced,
+} from '../../../../statefulset/controller/plan/divided/division.ts';
 import {
   annotatedFences,
   FENCED_CLUSTERS_ANNOTATION,
@@ -16,8 +27,17 @@ import {
   CHANGE_DISCARDED,
   CHANGED_OUTSIDE_HOME,
 } from '../../../../statefulset/controller/plan/divided/outside-changes.ts';
-import { HOME_LACKS_SET } from '../../../../statefulset/controller/plan/divided/report.ts';
+import {
+  HOME_LACKS_SET,
+  LINK_MISSING,
+  unlinkedClustersIn,
+} from '../../../../statefulset/controller/plan/divided/report.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import {
+  skipLeaveAnnotation,
+  skipsLeave,
+} from '../../../../statefulset/controller/plan/membership/skip-leave.ts';
+import { startedMembersOf } from '../../../../statefulset/controller/plan/membership/started-members.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { kubectl, applyCommand, whyCommand, type Command } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
@@ -28,6 +48,7 @@ import {
   type MemberReport,
   type Reason,
   severityOf,
+  truncatedListText,
 } from '../reason.ts';
 import { mergeMembers } from '../sets/merge-members.ts';
 import { notesOnClusters, notesOnElection } from './divided-notes.ts';
@@ -108,7 +129,8 @@ function withoutPod(set: AnySet, ordinal: number): Pick<MemberReport, 'state' | 
 }
 
 function forHome(set: AnySet): Reason {
-  const isWhole = findCondition(set.status?.conditions, 'ClustersReady')?.status === 'True';
+  const { status, reason } = findCondition(set.status?.conditions, 'ClustersReady') ?? {};
+  const isWhole = status === 'True' || reason === LINK_MISSING;
   return makeReason('HomeDecides', {
     message: isWhole
       ? `the home cluster ${set.status?.division?.home} will start it in order`
@@ -125,7 +147,8 @@ function ofWhole(set: AnySet, isMemberStuck: boolean): Reason[] {
   const since = whole?.lastTransitionTime;
   const lost = clusters.filter(({ state }) => state === 'Lost');
   const waits = lost.map((report) => explainLost(set, report, since));
-  if (lost.length === 0 && whole?.status !== 'True' && progress?.reason !== 'InvalidSpec') {
+  if (whole?.reason === LINK_MISSING) waits.push(explainMissingLink(whole));
+  else if (lost.length === 0 && whole?.status !== 'True' && progress?.reason !== 'InvalidSpec') {
     const { reason = 'NoHome', message = 'no controller has reconciled it yet' } = whole ?? {};
     const opens = message.endsWith(HOME_LACKS_SET)
       ? `apply the manifest in ${division?.home} again, which then continues with the running members: ${quotedIn(division?.home ?? '', applyCommand(set))}`
@@ -137,6 +160,8 @@ function ofWhole(set: AnySet, isMemberStuck: boolean): Reason[] {
     const opens = 'wait for each cluster to respond, or fence those that are lost';
     return [...waits, makeReason('SetTerminating', { message, opens, byItself: true })];
   }
+  const leaves = explainFencedLeaves(set);
+  if (leaves.length > 0 && progress?.reason !== CHANGED_OUTSIDE_HOME) return [...waits, ...leaves];
   if (!progress || progress.reason === 'Complete') return waits;
   const { reason = '', message, status } = progress;
   if (reason === CHANGED_OUTSIDE_HOME) {
@@ -157,6 +182,44 @@ function ofWhole(set: AnySet, isMemberStuck: boolean): Reason[] {
     byItself,
   });
   return [...waits, told];
+}
+
+function explainMissingLink({ message = '', lastTransitionTime }: AnySetCondition): Reason {
+  const [from = '', to = ''] = unlinkedClustersIn(message) ?? [];
+  return makeReason(LINK_MISSING, {
+    message,
+    since: lastTransitionTime,
+    opens:
+      'every cluster needs a link to each of the others. Create or repair it, with the options of your other links:',
+    commands: [{ program: 'ordinal', args: ['link', to, '--context', from] }],
+  });
+}
+
+/** OS-336. An earlier controller forgot the cluster of such a member. */
+function explainFencedLeaves(set: AnySet): Reason[] {
+  const { division, cluster } = set.status ?? {};
+  if (!division) return [];
+  const holderOf = (ordinal: number) => clusterByOrdinal(division).get(ordinal);
+  const ordinals = [...startedMembersOf(set)].filter((ordinal) => {
+    const holder = holderOf(ordinal);
+    const isOutOfReach = holder === undefined || isFenced(division, holder);
+    return isOutOfReach && isBeyondReplicas(set, ordinal) && !skipsLeave(set, ordinal);
+  });
+  if (ordinals.length === 0) return [];
+  const names = truncatedListText(ordinals.map((ordinal) => podNameOf(set, ordinal)));
+  const holders = [...new Set(ordinals.flatMap((ordinal) => holderOf(ordinal) ?? []))];
+  const isHome = division.home === cluster;
+  const lifting = holders.length > 0 ? 'lift the fence when that cluster is back. Or ' : '';
+  const reason = makeReason('LeaveNeedsPod', {
+    message: `hooks.leave cannot run in ${names}, whose cluster ${holders.map((name) => `${name} `).join('or ')}is fenced`,
+    opens: isHome
+      ? `${lifting}remove ${names} from the application's cluster yourself, and then give up the hook, which keeps the PVCs:`
+      : `run ${quotedIn(division.home, whyCommand(set))} for the steps`,
+    commands: isHome
+      ? [kubectl('annotate', set, '--overwrite', skipLeaveAnnotation(set, ordinals))]
+      : [],
+  });
+  return [reason];
 }
 
 function explainLost(set: AnySet, report: ClusterReport, since: string | undefined): Reason {
