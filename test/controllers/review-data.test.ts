@@ -182,3 +182,39 @@ test.each([
     texts.filter((text) => /could not finish/.test(text)).length;
   expect({ risks: count(review.risks), warnings: count(review.warnings) }).toEqual(wanted);
 });
+
+const DIVISION = {
+  home: 'a',
+  clusters: [
+    { context: 'a', ordinals: '' },
+    { context: 'b', ordinals: '5-6' },
+    { context: 'c', ordinals: '' },
+  ],
+};
+
+/** A set whose members run in the cluster b, as the cluster `cluster` stores it. */
+async function dividedSet(policy: object, cluster = 'a') {
+  const { namespace, set } = await application({});
+  const spec = { ...(set as { spec?: object }).spec, persistentVolumeClaimRetentionPolicy: policy };
+  const metadata = { name: 'wide', namespace, uid: 'wide' };
+  return { ...set, metadata, spec, status: { cluster, division: DIVISION } };
+}
+
+const placesOf = ({ kept }: DataReview) => kept.map((claim) => `${claim.context}/${nameOf(claim)}`);
+
+test('a deletion in the home names the PVCs in other clusters that it deletes or keeps', async () => {
+  const review = async (policy: object, orphans = false, cluster = 'a') => {
+    const targets = [await dividedSet(policy, cluster)];
+    return reviewData(plane.client, targets, (known) =>
+      fatesAfterDeletion(targets, known, { orphans }),
+    );
+  };
+  expect((await review(DELETES)).risks).toEqual([
+    expect.stringMatching(/^PVC data-wide-5 in shop-\d+ of cluster b is deleted with /),
+    expect.stringMatching(/^PVC data-wide-6 /),
+    expect.stringMatching(/^any PVC that the set has left .* of cluster c is deleted/),
+  ]);
+  for (const safe of [await review({}), await review(DELETES, true)])
+    expect([safe.risks, placesOf(safe)]).toEqual([[], ['b/data-wide-5', 'b/data-wide-6']]);
+  expect(await review(DELETES, false, 'c')).toEqual({ risks: [], kept: [] });
+});

@@ -3,10 +3,12 @@
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { commandOf } from '../../core/base/pure/command.ts';
+import { append } from '../../core/base/pure/lists.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { DataReview } from '../../tools/objects/review-data.ts';
+import { DATA_NOT_ON_PVC_TAG } from '../../tools/stops/plan/stop-losses.ts';
 import { terminalConfirmation } from '../confirm.ts';
 import { printNote } from './output.ts';
 
@@ -14,9 +16,11 @@ export interface DataLossOptions extends ClusterOptions {
   readonly allowDataLoss?: boolean;
 }
 
+type Review = DataReview & { readonly warnings?: readonly string[] };
+
 /** Throws OrdinalError `ORD_DATA_LOSS` unless there is no risk, or the user accepts it. */
 export async function confirmRisks(
-  { risks, warnings = [] }: DataReview & { readonly warnings?: readonly string[] },
+  { risks, warnings = [] }: Review,
   { allowDataLoss }: DataLossOptions,
 ): Promise<LossReason> {
   for (const warning of warnings) printNote(`warning: ${warning}`);
@@ -30,14 +34,23 @@ export async function confirmRisks(
   });
 }
 
-export function printKeptClaims({ kept }: DataReview, options: ClusterOptions): void {
-  for (const namespace of new Set(kept.map(namespaceOf))) {
-    const names = kept.filter((claim) => namespaceOf(claim) === namespace).map(nameOf);
+export function printKeptClaims(
+  { kept, risks, warnings = [] }: Review,
+  options: ClusterOptions,
+): void {
+  const lacksData = [...risks, ...warnings].some((text) => text.endsWith(DATA_NOT_ON_PVC_TAG));
+  const outlook = lacksData ? '' : ', and a pod with the same name gets its data back';
+  const byPlace = new Map<string, Review['kept'][number][]>();
+  for (const claim of kept) append(byPlace, `${namespaceOf(claim)} ${claim.context}`, claim);
+  for (const claims of byPlace.values()) {
+    const { context, ...first } = claims[0]!;
+    const names = claims.map(nameOf);
+    const where = context === undefined ? '' : ` in cluster ${context}`;
     printNote(
-      `These PVCs remain, and a pod with the same name gets its data back: ${names.join(', ')}. To delete them and their data:`,
+      `These PVCs remain${where}${outlook}: ${names.join(', ')}. To delete them and their data:`,
     );
-    printNote(
-      `  ${commandWriter(options).command(commandOf('ordinal', 'delete', 'pvc', ...names, '-n', namespace))}`,
-    );
+    const deletion = commandOf('ordinal', 'delete', 'pvc', ...names, '-n', namespaceOf(first));
+    const writer = commandWriter({ ...options, context: context ?? options.context });
+    printNote(`  ${writer.command(deletion)}`);
   }
 }

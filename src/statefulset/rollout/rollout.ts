@@ -13,6 +13,7 @@ import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import { undeclaredVolumes } from '../controller/plan/claims.ts';
+import { discardingHomeOf } from '../controller/plan/divided/outside-changes.ts';
 import { recordedFailure } from '../controller/plan/rollout/revision-failure.ts';
 import { verifiedRolloutState } from './checked-state.ts';
 import {
@@ -285,9 +286,9 @@ function assertNotPaused(target: RolloutTarget, set: AnySet, before?: string): v
  * Throws if the set is a copy of a multi-cluster set, because the controller would revert any
  * change to it.
  */
-function assertAtHome(target: RolloutTarget, { status }: AnySet): void {
-  const home = status?.division?.home;
-  if (home === undefined || home === status?.cluster) return;
+function assertAtHome(target: RolloutTarget, set: AnySet): void {
+  const home = discardingHomeOf(set);
+  if (home === undefined) return;
   throw refusal(target, `it is a copy of the set in cluster ${home}`, 'run the command there');
 }
 

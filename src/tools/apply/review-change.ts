@@ -4,13 +4,19 @@ import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { isForbidden } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isBeyondReplicas } from '../../core/api/ordinal/members.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
+import { discardingHomeOf } from '../../statefulset/controller/plan/divided/outside-changes.ts';
 import { setKindOf } from '../explain/forecast-set-change.ts';
 import { forecastChange, type ChangeOptions, type Forecast } from '../explain/forecast.ts';
+import { kindAndNameOf } from '../lint/plan/object-names.ts';
 import { lintLiveChange } from '../lint/render/lint-in-cluster.ts';
 import { fatesAfterScaling, type ScaleChange } from '../objects/plan/claim-fates.ts';
 import { mayHoldData, reviewData, uncheckedText, type DataReview } from '../objects/review-data.ts';
+import { argumentError } from '../objects/select-objects.ts';
+import { deletesClaimsOnScaleDown } from '../owners/plan/deleters.ts';
+import { remoteClaimsOf } from '../owners/plan/remote-claims.ts';
 import { DATA_NOT_ON_PVC_TAG } from '../stops/plan/stop-losses.ts';
 import { examineChangedDatabases } from './examine-databases.ts';
 import { otherWarningsOf } from './review.ts';
@@ -46,7 +52,10 @@ export async function reviewChange(
   };
 }
 
-/** Changes nothing. A scale-down that cannot be checked is a risk, whatever the cause. */
+/**
+ * Changes nothing. A scale-down that cannot be checked is a risk, whatever the cause. Throws
+ * OrdinalError for the copy of a set in another cluster.
+ */
 export async function reviewScaling(
   cluster: OpenCluster,
   changes: readonly ScaleChange[],
@@ -74,6 +83,7 @@ type ScalingReview = (
 /** The findings of `lint` are only warnings here, because they leave the PVCs alone. */
 const reviewScaledSet: ScalingReview = async (cluster, change, options) => {
   const { object, from, to } = change;
+  assertNoCopy(object);
   const { forecasts, losses, ofLint, warnings, failure } = await examine(
     cluster,
     scaled(change),
@@ -81,14 +91,30 @@ const reviewScaledSet: ScalingReview = async (cluster, change, options) => {
   );
   const matters = failure !== undefined && (!isForbidden(failure) || mayHoldData(object));
   const unchecked = matters ? [uncheckedText(failure)] : [];
-  const kept = forecasts.flatMap(({ keptClaims = [] }) => keptClaims);
+  const named = (name: string) => ({ metadata: { name, namespace: namespaceOf(object) } });
+  const { wanted } = scaled(change);
+  const isRemoved = (ordinal: number) =>
+    !isBeyondReplicas(object, ordinal) && isBeyondReplicas(wanted, ordinal);
+  const remote = deletesClaimsOnScaleDown(object) ? [] : remoteClaimsOf(object, isRemoved);
   return {
     forecasts,
     risks: [...losses, ...(to < from ? unchecked : [])],
     warnings: [...warnings, ...ofLint, ...(to < from ? [] : unchecked)],
-    kept: kept.map((name) => ({ metadata: { name, namespace: namespaceOf(object) } })),
+    kept: [
+      ...forecasts.flatMap(({ keptClaims = [] }) => keptClaims.map(named)),
+      ...remote.flatMap(({ context, names }) => names.map((name) => ({ ...named(name), context }))),
+    ],
   };
 };
+
+function assertNoCopy(set: AnySet): void {
+  const home = discardingHomeOf(set);
+  if (home === undefined) return;
+  throw argumentError(
+    `cannot scale ${kindAndNameOf(set)}: it is a copy of the set in cluster ${home}, which would discard the change`,
+    `run the command with --context ${home}`,
+  );
+}
 
 const reviewScaledOther: ScalingReview = async (cluster, change, options) => {
   const { object, from, to } = change;

@@ -28,7 +28,7 @@ import { possibleLosses } from './plan/forecast/claim-forecast.ts';
 import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
 import { objectsNeededBy } from './plan/forecast/missing-config.ts';
 import type { SetChange } from './plan/forecast/stored-change.ts';
-import { notesOnDividedSet, notesOnElection } from './plan/kinds/divided-notes.ts';
+import { notesOnDividedSet, notesOnElection, warningsOnCopy } from './plan/kinds/divided-notes.ts';
 import { readRoles } from './read-facts.ts';
 import { readExistence } from './read-needed-objects.ts';
 import { writeForecast, type WriteStep } from './written.ts';
@@ -78,6 +78,7 @@ export async function forecastSetChange(
     const { notes, ...claims } = possibleLosses({ before, wanted }, facts);
     return {
       ...claims,
+      warnings: [...claims.warnings, ...warningsOnCopy(live, wanted)],
       notes: [...notesOnDividedSet(live, wanted), ...notesOnElection(wanted, roles), ...notes],
     };
   }

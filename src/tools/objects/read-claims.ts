@@ -7,6 +7,7 @@ import {
   keyOf,
   nameOf,
   namespaceOf,
+  uidOf,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
 import {
@@ -84,7 +85,11 @@ export async function readClaims(
     }));
     return { claim, set, operators, pods: podsOf(claim) };
   });
-  return { claims: withSet, find };
+  return {
+    claims: withSet,
+    sets: [...new Map(sets.map((set) => [uidOf(set), set])).values()],
+    find,
+  };
 }
 
 const endsWithItsPod = (claim: PersistentVolumeClaim) =>

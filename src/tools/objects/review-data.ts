@@ -15,7 +15,12 @@ export interface DataReview {
   /** What the user has to confirm: each loss, or why the check could not finish. */
   readonly risks: readonly string[];
   /** The PVCs that outlive their set or their member. */
-  readonly kept: readonly Pick<PersistentVolumeClaim, 'metadata'>[];
+  readonly kept: readonly KeptClaim[];
+}
+
+interface KeptClaim extends Pick<PersistentVolumeClaim, 'metadata'> {
+  /** Absent in this cluster. */
+  readonly context?: string;
 }
 
 export async function reviewData(
@@ -27,19 +32,11 @@ export async function reviewData(
   const risks = targets.filter(({ kind }) => kind === 'PersistentVolume').flatMap(riskOfVolume);
   try {
     const fates = fatesOf(await readClaims(client, targets));
-    for (const { claim, loss } of fates) {
-      const name = claim.spec?.volumeName;
-      if (loss === undefined || !name) continue;
-      const volume = await client
-        .resource(persistentVolumes)
-        .get({ name })
-        .catch(ignoring(isNotFoundOrForbidden));
-      risks.push(`PVC ${nameOf(claim)} in ${namespaceOf(claim)} ${loss}; ${fateOfData(volume)}`);
-    }
-    return {
-      risks,
-      kept: fates.filter(({ loss }) => loss === undefined).map(({ claim }) => claim),
-    };
+    for (const fate of fates) risks.push(...(await risksOfClaim(client, fate)));
+    const kept = fates.flatMap(({ claim, context, loss }) =>
+      loss === undefined ? { ...claim, ...(context && { context }) } : [],
+    );
+    return { risks, kept };
   } catch (error) {
     // Whoever may not see PVCs can still delete a ConfigMap, or scale a stateless Deployment.
     if (isForbidden(error) && !targets.some(mayHoldData)) return { risks, kept: [] };
@@ -48,6 +45,23 @@ export async function reviewData(
       kept: [],
     };
   }
+}
+
+async function risksOfClaim(client: Client, { claim, context, loss }: ClaimFate) {
+  if (loss === undefined) return [];
+  if (context !== undefined) {
+    const what = nameOf(claim) ? `PVC ${nameOf(claim)}` : 'any PVC that the set has left';
+    return [
+      `${what} in ${namespaceOf(claim)} of cluster ${context} ${loss}; ${fateOfData(undefined)}`,
+    ];
+  }
+  const name = claim.spec?.volumeName;
+  if (!name) return [];
+  const volume = await client
+    .resource(persistentVolumes)
+    .get({ name })
+    .catch(ignoring(isNotFoundOrForbidden));
+  return [`PVC ${nameOf(claim)} in ${namespaceOf(claim)} ${loss}; ${fateOfData(volume)}`];
 }
 
 export const uncheckedText = (error: unknown) =>

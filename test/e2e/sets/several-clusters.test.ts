@@ -70,6 +70,22 @@ describeWithPods('a set over two clusters', () => {
     });
   });
 
+  test('OS-713: in a copy, `scale` and `rollout` refuse a change', async () => {
+    const inCopy = (...words: string[]) =>
+      ordinal([...words, ...SET.split(' ')], { env: two.environment });
+    for (const words of [
+      ['scale', '--replicas', '1'],
+      ['rollout', 'pause'],
+    ]) {
+      const refused = await inCopy(...words);
+      expect([refused.code, refused.stderr]).toEqual([
+        1,
+        expect.stringContaining('is a copy of the set in cluster'),
+      ]);
+    }
+    expect((await inCopy('scale', '--replicas', '3')).code).toBe(0);
+  });
+
   test('OS-704, OS-706: a lost home cluster is fenced with the command from `why`, and rejoins as a copy', async () => {
     await one.down();
     await two.untilField(SET, '{.status.conditions[1].reason}', { is: 'HomeLost', seconds: 60 });

@@ -41,7 +41,9 @@ export async function reviewJob({ commands }: ActionJob, tools: Tools): Promise<
 }
 
 function keptText(review: DataReview | undefined): string[] {
-  const names = review?.kept.map(({ metadata }) => metadata.name) ?? [];
+  const names = (review?.kept ?? []).map(({ metadata: { name }, context }) =>
+    context ? `${name} in cluster ${context}` : name,
+  );
   return names.length > 0 ? [`These PVCs are retained: ${names.join(', ')}.`] : [];
 }
 

@@ -13,6 +13,7 @@ import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { definedKindOf, groupKindOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
 import { holdersOf, type ClaimWithVolume, type FindObject } from '../../owners/plan/deleters.ts';
+import { remoteClaimsOf } from '../../owners/plan/remote-claims.ts';
 
 export interface KnownClaim extends Omit<ClaimWithVolume, 'persistent'> {
   readonly claim: PersistentVolumeClaim;
@@ -22,12 +23,15 @@ export interface KnownClaim extends Omit<ClaimWithVolume, 'persistent'> {
 
 export interface KnownClaims {
   readonly claims: readonly KnownClaim[];
+  readonly sets: readonly AnySet[];
   /** Finds the owners of the PVCs, of their sets and of their pods, and the owners of those. */
   readonly find: FindObject;
 }
 
 export interface ClaimFate {
-  readonly claim: PersistentVolumeClaim;
+  readonly claim: Pick<PersistentVolumeClaim, 'metadata' | 'spec'>;
+  /** The other cluster that has the PVC. Without a name, the PVC stands for any that is there. */
+  readonly context?: string;
   /** Such as `is deleted with namespace/shop`. Absent if the PVC outlives its pod. */
   readonly loss?: string;
 }
@@ -55,7 +59,7 @@ const contains = (target: KubernetesObject, object: KubernetesObject) =>
 
 export function fatesAfterDeletion(
   targets: readonly KubernetesObject[],
-  { claims, find }: KnownClaims,
+  { claims, sets, find }: KnownClaims,
   { orphans }: { orphans: boolean },
 ): ClaimFate[] {
   const byUid = new Map(targets.map((object) => [uidOf(object), object]));
@@ -69,7 +73,12 @@ export function fatesAfterDeletion(
           clusterScoped.find((target) => contains(target, object)),
       )
       .find(Boolean);
-  return claims.flatMap((known): ClaimFate[] => {
+  const remote = sets.flatMap((set) => {
+    if (!deleterOf(withOwners(set, find), [set])) return [];
+    const isDeleted = set.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
+    return remoteFates(set, isDeleted ? deleterOf(withOwners(set, find), []) : undefined);
+  });
+  const local = claims.flatMap((known): ClaimFate[] => {
     const { claim, set, pods } = known;
     const databases = databasesOf(known);
     if (byUid.has(uidOf(claim))) {
@@ -90,6 +99,20 @@ export function fatesAfterDeletion(
     const losesSet = set && deleterOf(withOwners(set, find), [set]);
     return losesSet || deleterOf(databases) ? [{ claim }] : [];
   });
+  return [...local, ...remote];
+}
+
+/** OS-710: the copies are deleted with the set. `deleter` is undefined if their PVCs stay. */
+function remoteFates(set: AnySet, deleter: KubernetesObject | undefined): ClaimFate[] {
+  const namespace = namespaceOf(set);
+  const loss = deleter && { loss: `is deleted with ${kindAndNameOf(deleter)}` };
+  return remoteClaimsOf(set).flatMap(({ context, names }) =>
+    (loss && names.length === 0 ? [''] : names).map((name) => ({
+      claim: { metadata: { name, namespace } },
+      context,
+      ...loss,
+    })),
+  );
 }
 
 export interface ScaleChange {

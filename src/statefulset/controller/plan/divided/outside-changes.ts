@@ -36,6 +36,14 @@ export function specOfCopies({ spec }: AnySet, { home }: ClusterAssignment): Any
   return spec && { ...spec, clusters };
 }
 
+/** The home that would discard a change of this set. Undefined unless the set is a copy. */
+export function discardingHomeOf(set: AnySet): string | undefined {
+  const { division, cluster } = set.status ?? {};
+  // A copy that has fenced its home is about to become the home.
+  const isCopy = division && division.home !== cluster && !isMarkedFenced(set, division.home);
+  return isCopy ? division.home : undefined;
+}
+
 /** A copy of an earlier release has no record, and one that a user has created has no division. */
 function isEdited(copy: AnySet): boolean {
   const { annotations = {}, generation } = copy.metadata;

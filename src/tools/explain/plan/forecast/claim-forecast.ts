@@ -21,6 +21,7 @@ import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/m
 import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import { isSurgeMember } from '../../../../statefulset/controller/plan/rollout/surge.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { remoteClaimsOf } from '../../../owners/plan/remote-claims.ts';
 import { fateOfData } from '../../../owners/plan/storage.ts';
 import { findNamed, type ClusterFacts } from '../facts.ts';
 import { truncatedListText } from '../reason.ts';
@@ -170,10 +171,18 @@ export function possibleLosses(
   const own = claims.filter((claim) => isClaimOfSet(wanted, nameOf(claim)));
   const removal =
     'PVCs may be deleted with their data, because the set has whenScaled: Delete, and it cannot be forecast which members it removes';
-  const losses = mayDeleteClaims(wanted, before, own) ? [removal] : [];
+  const isRemoved = (ordinal: number) => ordinalState(wanted, ordinal) === 'absent';
+  const remote = (before ? remoteClaimsOf(before, isRemoved) : []).flatMap(({ context, names }) =>
+    names.length > 0 ? `; cluster ${context} has ${truncatedListText(names)}` : [],
+  );
+  const losses = mayDeleteClaims(wanted, before, own) ? [removal + remote.join('')] : [];
+  const isKept = (name: string) => {
+    const ordinal = Number(memberClaimParts(name, wanted)?.ordinal);
+    return before && ordinalState(before, ordinal) !== 'absent' && isRemoved(ordinal);
+  };
   const warnings = terminatingClaimWarnings(own, 'its pod', volumes);
   return {
-    keptClaims: [],
+    keptClaims: losses.length > 0 ? [] : own.map(nameOf).filter(isKept),
     notes: [...warnings, ...losses],
     losses: [...terminatingClaimLosses(own, 'its pod', volumes), ...losses],
     warnings,

@@ -1,5 +1,6 @@
 // The notes of `plan` and `why` about a multi-cluster set.
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { type KubernetesObject, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
@@ -19,6 +20,7 @@ import {
 } from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
 import { MEMBER_NAMES_MISSING_CONDITION } from '../../../../statefulset/controller/plan/divided/member-names.ts';
 import { contextsOf } from '../../../../statefulset/controller/plan/divided/observation.ts';
+import { discardingHomeOf } from '../../../../statefulset/controller/plan/divided/outside-changes.ts';
 import { objectArguments } from '../command.ts';
 import { truncatedListText } from '../reason.ts';
 
@@ -31,8 +33,7 @@ export function notesOnDividedSet(live: AnySet | undefined, wanted: AnySet): str
   const notes = ['The set spans several clusters, so its steps and times cannot be forecast.'];
   if (!live) return notes;
   if (division && division.home !== cluster) {
-    if (!isMarkedFenced(wanted, division.home))
-      return [`This is a copy: the home cluster ${division.home} will revert the change.`];
+    if (!isMarkedFenced(wanted, division.home)) return warningsOnCopy(live, wanted);
     return [
       ...notes,
       `This cluster takes over from ${division.home}, where no member may be running.`,
@@ -61,6 +62,18 @@ export function notesOnDividedSet(live: AnySet | undefined, wanted: AnySet): str
       `${truncatedListText(names)}: ${way}, without the data; the old PVCs are retained.`,
   );
   return [...notes, ...told, ...notesOnOldVolumes({ ...wanted, status: live.status }, targetOf)];
+}
+
+/** OS-713. Only the spec and the fences of a copy follow its home. */
+export function warningsOnCopy(live: AnySet | undefined, wanted: AnySet): string[] {
+  const home = live && discardingHomeOf({ ...wanted, status: live.status });
+  if (!home) return [];
+  const followed = (set: AnySet) => [set.spec, annotatedFences(set)];
+  return jsonEqual(followed(live), followed(wanted))
+    ? []
+    : [
+        `warning: this is a copy, so the home cluster ${home} will revert the change; make it there`,
+      ];
 }
 
 export function notesOnElection(set: AnySet, roles: readonly KubernetesObject[] = []): string[] {
