@@ -46,7 +46,7 @@ const NIGHTLY = [
   'test/e2e/volumes/{cloud-disks,volume-crashes,volumes}.test.ts',
   'test/exhaustive/exhaustive.test.ts',
   'test/fields/{cassandra,mongodb}.test.ts',
-  'test/simulation/{apps/apps,backup/ordinary-year,move/move}.test.ts',
+  'test/simulation/{apps/apps,backup/ordinary-year,move/move,quorum/wrong-planners}.test.ts',
   'test/third-party/{github/action,helm/predictions,integrations/cluster,integrations/stopped-alerts}.test.ts',
 ];
 

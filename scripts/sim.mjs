@@ -3,6 +3,7 @@
 //   npm run sim -- --seeds N [--from SEED] [--step S] [--jobs J]
 //   npm run sim -- SEED --database                          its one set runs a database
 //   npm run sim -- SEED --quorum                            its database needs a quorum
+//   npm run sim -- SEED --quorum --planner NAME             with a planner that is wrong
 //   npm run sim -- SEED --mistakes                          its user mistypes, pauses and adopts
 //   npm run sim -- SEED --reverts                           its user takes back each edit
 //   npm run sim -- SEED --move                              a set moves between two clusters
@@ -18,6 +19,7 @@ import { rmSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { bundleProgram } from './bundle-program.mjs';
+import { wrongPlanner } from './wrong-planners.mjs';
 
 /** Many runs tell now and then how far they are. */
 const TELL_EVERY = 250;
@@ -35,6 +37,7 @@ const { values: options, positionals } = parseArgs({
     only: { type: 'string' },
     without: { type: 'string' },
     bug: { type: 'string' },
+    planner: { type: 'string' },
     trace: { type: 'boolean', default: false },
     database: { type: 'boolean', default: false },
     quorum: { type: 'boolean', default: false },
@@ -87,7 +90,9 @@ async function report(simulation, scenario, failed) {
   }
   say(`  then: ${short.result.violation.invariant}: ${short.result.violation.message}`);
   const only = steps.map(({ index }) => index).join(',');
-  const planted = options.bug === undefined ? '' : ` --bug ${options.bug}`;
+  const planted = ['bug', 'planner']
+    .map((name) => (options[name] === undefined ? '' : ` --${name} ${options[name]}`))
+    .join('');
   const kind = scenarioKind ? ` --${scenarioKind}` : '';
   say(`  replay: npm run sim -- ${scenario.seed}${kind} --only '${only}' --trace${planted}`);
 }
@@ -130,7 +135,7 @@ async function runOne(simulation, seed) {
   const scenario = scenarioFor(simulation, seed);
   const bug = options.bug === undefined ? {} : { bug: options.bug };
   const startMs = performance.now();
-  const result = await simulation.run(scenario, bug);
+  const result = await simulation.run(scenario, { ...bug, countsQuorums: true });
   const tookMs = Math.round(performance.now() - startMs);
   if (options.trace) for (const line of result.trace) say(line);
   if (result.violation) {
@@ -156,14 +161,14 @@ async function work(file) {
   const simulate = () => {
     if (options.clusters) return runClusters(simulation, seed);
     if (isOfCommands) return runCommands(simulation, seed);
-    return simulation.run(scenarioFor(simulation, seed), bug);
+    return simulation.run(scenarioFor(simulation, seed), { ...bug, countsQuorums: true });
   };
   const runSeed = async () => {
-    const { violation, plans, interruptions, trace, holdEnds } = await simulate();
+    const { violation, plans, interruptions, trace, holdEnds, quorums } = await simulate();
     // Real programs take part in these, so a replay may take another course.
     if (violation && isOfCommands && !options.move)
       say([`trace of seed ${seed}:`, ...trace].join('\n'));
-    process.send({ seed, violation, plans: plans ?? interruptions, holdEnds });
+    process.send({ seed, violation, plans: plans ?? interruptions, holdEnds, quorums });
   };
   process.on('message', (message) => {
     seed = message;
@@ -177,13 +182,14 @@ function counted() {
   return isOfCommands ? 'commands struck' : 'decisions looked at';
 }
 
-/** Runs many seeds, `jobs` at a time; resolves with the failed ones. */
+/** Runs many seeds, `jobs` at a time; resolves with the failed ones, and who kept a quorum. */
 async function runMany(file, { first, more }) {
   const failed = [];
   let given = 0;
   let done = 0;
   let decisions = 0;
   const holdEnds = {};
+  const quorums = [];
   const runJob = () =>
     new Promise((resolve) => {
       const child = fork(fileURLToPath(import.meta.url), [
@@ -220,6 +226,7 @@ async function runMany(file, { first, more }) {
         done++;
         decisions += result.plans ?? 0;
         for (const name of result.holdEnds ?? []) holdEnds[name] = (holdEnds[name] ?? 0) + 1;
+        if (result.quorums) quorums.push(result.quorums);
         if (result.violation) {
           failed.push(result);
           say(`seed ${result.seed}: ${result.violation.invariant}: ${result.violation.message}`);
@@ -242,7 +249,7 @@ async function runMany(file, { first, more }) {
   );
   for (const [name, count] of Object.entries(holdEnds))
     say(`a held-back pod followed for its ${name} in ${count} seeds`);
-  return failed;
+  return { failed, quorums };
 }
 
 /** Which seeds are asked for, or undefined for a single one. */
@@ -258,19 +265,21 @@ function manySeeds() {
 
 async function main() {
   const many = manySeeds();
-  const file = await bundleProgram('test/simulation/main.ts');
+  const plugins = options.planner === undefined ? [] : [wrongPlanner(options.planner)];
+  const file = await bundleProgram('test/simulation/main.ts', plugins);
   try {
     if (!many) {
       const simulation = await import(pathToFileURL(file).href);
       return await runOne(simulation, Number(positionals[0] ?? randomInt(2 ** 31)));
     }
-    const failed = await runMany(file, many);
-    if (failed.length === 0) return true;
+    const { failed, quorums } = await runMany(file, many);
     const simulation = await import(pathToFileURL(file).href);
+    const { lines, isWithinLimits } = simulation.judgeCounts(quorums);
+    for (const line of lines) say(line);
     for (const { seed, violation } of failed.slice(0, 3)) {
       if (violation.invariant !== 'ends') await runOne(simulation, seed);
     }
-    return false;
+    return failed.length === 0 && isWithinLimits;
   } finally {
     rmSync(file, { force: true });
   }

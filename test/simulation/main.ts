@@ -8,6 +8,7 @@ export {
   scenarioOf,
   stepText,
 } from './scenario.ts';
+export { judgeCounts } from './quorum/quorum-counts.ts';
 export { shrink } from './shrink.ts';
 export { only, without } from './schedule-filter.ts';
 export { faults } from './faults.ts';

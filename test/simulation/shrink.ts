@@ -21,7 +21,10 @@ export async function shrink(
   let runs = 0;
   const attempt = async (indexes: readonly number[]): Promise<boolean> => {
     const candidate = only(scenario, indexes);
-    const result = await run(candidate, options);
+    const result = await run(candidate, {
+      ...options,
+      countsQuorums: failed.quorums?.set === true,
+    });
     runs++;
     if (result.violation?.invariant !== failed.violation?.invariant) return false;
     best = { scenario: candidate, result };

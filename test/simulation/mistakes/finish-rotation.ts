@@ -14,6 +14,7 @@ import { withSetDefaults } from '../../../src/statefulset/controller/plan/observ
 import { cannotRun } from '../../../src/statefulset/controller/plan/rollout/pod-health.ts';
 import { DEFAULT_OPTIONS } from '../../../src/statefulset/controller/plan/testing/set-builder.ts';
 import type { Command } from '../../../src/tools/explain/plan/command.ts';
+import { buildFacts } from '../../../src/tools/explain/plan/facts.fixture.ts';
 import { snapshotOf } from '../../../src/tools/explain/plan/sets/engine-view.ts';
 import { explainPendingLeave } from '../../../src/tools/explain/plan/sets/explain-leaving.ts';
 import { forcedRolloutSteps } from '../../../src/tools/explain/plan/sets/forced-rollout.ts';
@@ -37,14 +38,17 @@ export async function finishRotation(cluster: Cluster): Promise<void> {
   await settle(cluster);
 }
 
-export const snapshotIn = (cluster: Cluster) =>
-  snapshotOf(withSetDefaults(cluster.quorum!.set), {
+export const factsIn = (cluster: Cluster) =>
+  buildFacts({
     nowMs: cluster.world.nowMs,
     options: DEFAULT_OPTIONS,
     pods: podsOf(cluster),
     claims: [...cluster.history.objects(persistentVolumeClaims).values()],
     revisions: [...cluster.history.objects(controllerRevisions).values()],
   });
+
+export const snapshotIn = (cluster: Cluster) =>
+  snapshotOf(withSetDefaults(cluster.quorum!.set), factsIn(cluster));
 
 async function followWhy(cluster: Cluster): Promise<void> {
   // For a stalled set, `why` first asks for a correct spec.
