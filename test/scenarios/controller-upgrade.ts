@@ -175,3 +175,9 @@ export const heldBackUpgradeScenario = upgradeFrom('held-back-upgrade', '8ea5662
   keepsClaims: true,
   hasStops: true,
 });
+
+/** The last release in which a further edit made a hold endless. */
+export const endlessHoldUpgradeScenario = upgradeFrom('endless-hold-upgrade', 'a11533053', {
+  keepsClaims: true,
+  hasStops: true,
+});

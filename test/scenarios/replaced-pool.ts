@@ -12,6 +12,8 @@ import { headlessService, sized, TestSet } from './test-set.ts';
 const LATER_MS_MAX = 180_000;
 /** Longer than the progress deadline, and than every wait before it. */
 const WITHOUT_NODES_MS = 150_000;
+/** Longer than a member must be down to count as broken. */
+const PAST_BROKEN_MS = 50_000;
 const MEMBERS = [0, 1, 2];
 
 /** Each set has pools of its own, so that other scenarios can share the nodes. */
@@ -120,6 +122,33 @@ async function loseNodeOfFirstMember(etcd: Etcd): Promise<void> {
   await etcd.setPool('new', `--selector=kubernetes.io/hostname!=${lacking}`);
 }
 
+/** The old pods are held back before the second edit. */
+async function restartDuringOutage(etcd: Etcd): Promise<void> {
+  const { db } = etcd;
+  await loseNodeOfFirstMember(etcd);
+  await db.namespace.until('the lost pods are back', () => db.pod(0) && db.pod(1));
+  await db.apply({ version: '2' });
+}
+
+/** The scale-down waits for the member that is down, so that the other two keep their quorum. */
+async function scaleDownBesideLostMember(stage: Stage): Promise<void> {
+  const etcd = await new Etcd(stage, stage.namespace).start('OrdinalSet');
+  const { db } = etcd;
+  await db.progress('Complete');
+  await etcd.setPool(undefined);
+  await db.namespace.kubectl('delete', 'pod', 'db-0');
+  await db.namespace.until('db-0 waits for a node', () => db.pod(0)?.status?.phase === 'Pending');
+  const others = db.identities([1, 2]);
+  const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete' };
+  await db.apply({ spec: { replicas: 2, persistentVolumeClaimRetentionPolicy } });
+  await setTimeout(PAST_BROKEN_MS);
+  expect(db.identities([1, 2])).toEqual(others);
+  expect(await db.shell(1, 'etcdctl put order apples')).toContain('OK');
+  await etcd.setPool('old');
+  await db.running([0, 1]);
+  await etcd.untilQuorum();
+}
+
 async function editWhileStopped(etcd: Etcd): Promise<void> {
   await etcd.setStopped(true);
   await etcd.db.running([]);
@@ -152,6 +181,8 @@ const livenessProbe = { httpGet: { path: '/health', port: 2379 }, timeoutSeconds
 export const replacedPoolScenarios = [
   besideStatefulSet('pool-lacks-node', {}, loseNodeOfFirstMember),
   besideStatefulSet('pool-replaced-while-stopped', { livenessProbe }, editWhileStopped),
+  besideStatefulSet('pool-lacks-node-after-restart', {}, restartDuringOutage),
+  { name: 'scale-down-beside-lost-member', run: scaleDownBesideLostMember },
   { name: 'pool-late-with-broken-image', run: brokenImageAlone },
 ].map((scenario): Scenario => ({
   ...scenario,

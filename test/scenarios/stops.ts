@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { RACKS, Ring } from '../databases/cassandra-ring.ts';
 import { deleteWithClaims, TIMEOUT } from './backups.ts';
 import {
+  endlessHoldUpgradeScenario,
   heldBackUpgradeScenario,
   releaseUpgradeScenario,
   stoppedUpgradeScenario,
@@ -222,5 +223,6 @@ export const stopScenarios = [
   releaseUpgradeScenario,
   stoppedUpgradeScenario,
   heldBackUpgradeScenario,
+  endlessHoldUpgradeScenario,
   lateNodesScenario,
 ];
