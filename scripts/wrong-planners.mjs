@@ -7,7 +7,7 @@ const HELD_BACK = 'rollout/held-back.ts';
 const REASONS = 'rollout/down-reasons.ts';
 
 /** By name: the end of a file's path, a text that it has once, and its replacement. */
-export const WRONG_PLANNERS = {
+const WRONG_PLANNERS = {
   'without-hold-ended': [[REASONS, 'holdEnd?.isDue === true', 'false']],
   'endless-holds': [[HELD_BACK, '[HELD_BACK_ANNOTATION]: update', '']],
   'deadline-never-comes': [[HELD_BACK, 'overdueMs: lostMs +', 'overdueMs: Infinity +']],

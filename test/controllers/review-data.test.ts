@@ -16,7 +16,10 @@ import { scaleObject } from '../../src/core/client/scale-object.ts';
 import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';
-import { fatesAfterDeletion } from '../../src/tools/objects/plan/claim-fates.ts';
+import {
+  fatesAfterDeletion,
+  remoteClaimsKeptBy,
+} from '../../src/tools/objects/plan/claim-fates.ts';
 import { reviewData, type DataReview } from '../../src/tools/objects/review-data.ts';
 
 let plane: ControlPlane;
@@ -217,4 +220,12 @@ test('a deletion in the home names the PVCs in other clusters that it deletes or
   for (const safe of [await review({}), await review(DELETES, true)])
     expect([safe.risks, placesOf(safe)]).toEqual([[], ['b/data-wide-5', 'b/data-wide-6']]);
   expect(await review(DELETES, false, 'c')).toEqual({ risks: [], kept: [] });
+});
+
+test('a scale-down in the home names the PVCs that it keeps in other clusters', async () => {
+  const keptWith = async (whenScaled: string) => {
+    const change = { object: await dividedSet({ whenScaled }), from: 2, to: 1 };
+    return placesOf({ risks: [], kept: remoteClaimsKeptBy(change) });
+  };
+  expect([await keptWith('Retain'), await keptWith('Delete')]).toEqual([['b/data-wide-6'], []]);
 });

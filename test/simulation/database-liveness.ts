@@ -4,7 +4,7 @@ import { findCondition } from '../../src/core/api/meta/conditions.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
-import { isSurgeMember } from '../../src/statefulset/controller/plan/rollout/surge.ts';
+import { isSurgeMember } from '../../src/statefulset/controller/plan/identity.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, ordinalOf } from './plan-rules.ts';
 import { runningOrdinals } from './random-database.ts';

@@ -5,9 +5,9 @@ import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/core/api/m
 import { ordinalSets, type AnySet } from '../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
 import { seededRandom } from '../../src/core/base/random.ts';
+import { isSurgeMember } from '../../src/statefulset/controller/plan/identity.ts';
 import { isLeaderPod } from '../../src/statefulset/controller/plan/leader/leader-record.ts';
 import { LEAVING_ANNOTATION } from '../../src/statefulset/controller/plan/membership/hooks.ts';
-import { isSurgeMember } from '../../src/statefulset/controller/plan/rollout/surge.ts';
 import type { Cluster } from './cluster.ts';
 import { isPrimary } from './database-user.ts';
 import { ordinalOf } from './plan-rules.ts';

@@ -4,7 +4,6 @@ import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { isForbidden } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { isBeyondReplicas } from '../../core/api/ordinal/members.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
 import { discardingHomeOf } from '../../statefulset/controller/plan/divided/outside-changes.ts';
@@ -12,11 +11,13 @@ import { setKindOf } from '../explain/forecast-set-change.ts';
 import { forecastChange, type ChangeOptions, type Forecast } from '../explain/forecast.ts';
 import { kindAndNameOf } from '../lint/plan/object-names.ts';
 import { lintLiveChange } from '../lint/render/lint-in-cluster.ts';
-import { fatesAfterScaling, type ScaleChange } from '../objects/plan/claim-fates.ts';
+import {
+  fatesAfterScaling,
+  remoteClaimsKeptBy,
+  type ScaleChange,
+} from '../objects/plan/claim-fates.ts';
 import { mayHoldData, reviewData, uncheckedText, type DataReview } from '../objects/review-data.ts';
 import { argumentError } from '../objects/select-objects.ts';
-import { deletesClaimsOnScaleDown } from '../owners/plan/deleters.ts';
-import { remoteClaimsOf } from '../owners/plan/remote-claims.ts';
 import { DATA_NOT_ON_PVC_TAG } from '../stops/plan/stop-losses.ts';
 import { examineChangedDatabases } from './examine-databases.ts';
 import { otherWarningsOf } from './review.ts';
@@ -92,17 +93,13 @@ const reviewScaledSet: ScalingReview = async (cluster, change, options) => {
   const matters = failure !== undefined && (!isForbidden(failure) || mayHoldData(object));
   const unchecked = matters ? [uncheckedText(failure)] : [];
   const named = (name: string) => ({ metadata: { name, namespace: namespaceOf(object) } });
-  const { wanted } = scaled(change);
-  const isRemoved = (ordinal: number) =>
-    !isBeyondReplicas(object, ordinal) && isBeyondReplicas(wanted, ordinal);
-  const remote = deletesClaimsOnScaleDown(object) ? [] : remoteClaimsOf(object, isRemoved);
   return {
     forecasts,
     risks: [...losses, ...(to < from ? unchecked : [])],
     warnings: [...warnings, ...ofLint, ...(to < from ? [] : unchecked)],
     kept: [
       ...forecasts.flatMap(({ keptClaims = [] }) => keptClaims.map(named)),
-      ...remote.flatMap(({ context, names }) => names.map((name) => ({ ...named(name), context }))),
+      ...remoteClaimsKeptBy(change),
     ],
   };
 };

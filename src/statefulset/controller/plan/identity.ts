@@ -121,3 +121,9 @@ export function setIdentity(set: AnySet, pod: Pod, ordinal = ordinalOf(pod)): vo
 export function revisionOf(pod: Pod): string {
   return pod.metadata.labels?.[REVISION_LABEL] ?? '';
 }
+
+/** On a pod that the set has created beyond its replicas. */
+export const EXTRA_ANNOTATION = 'apps.ordinal.dev/extra';
+
+export const isSurgeMember = ({ metadata }: Pod) =>
+  metadata.annotations?.[EXTRA_ANNOTATION] !== undefined;

@@ -12,7 +12,12 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { definedKindOf, groupKindOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
-import { holdersOf, type ClaimWithVolume, type FindObject } from '../../owners/plan/deleters.ts';
+import {
+  deletesClaimsOnScaleDown,
+  holdersOf,
+  type ClaimWithVolume,
+  type FindObject,
+} from '../../owners/plan/deleters.ts';
 import { remoteClaimsOf } from '../../owners/plan/remote-claims.ts';
 
 export interface KnownClaim extends Omit<ClaimWithVolume, 'persistent'> {
@@ -119,6 +124,18 @@ export interface ScaleChange {
   readonly object: KubernetesObject;
   readonly from: number;
   readonly to: number;
+}
+
+/** The forecast of a set sees only the PVCs of this cluster. */
+export function remoteClaimsKeptBy({ object, to }: ScaleChange) {
+  const set: AnySet = object;
+  if (!set.spec || deletesClaimsOnScaleDown(set)) return [];
+  const scaled = { ...set, spec: { ...set.spec, replicas: to } };
+  const isRemoved = (ordinal: number) =>
+    !isBeyondReplicas(set, ordinal) && isBeyondReplicas(scaled, ordinal);
+  return remoteClaimsOf(set, isRemoved).flatMap(({ context, names }) =>
+    names.map((name) => ({ metadata: { name, namespace: namespaceOf(set) }, context })),
+  );
 }
 
 /** For any kind but a set, whose PVCs the forecast knows. */

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { isSurgeMember } from '../rollout/surge.ts';
+import { isSurgeMember } from '../identity.ts';
 import {
   buildOrdinalSet,
   claimOwners,

@@ -7,7 +7,7 @@ import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.t
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { claimsOfOrdinal } from '../claim-changes.ts';
-import { ordinalOf, parsePodName } from '../identity.ts';
+import { isSurgeMember, ordinalOf, parsePodName } from '../identity.ts';
 import { hasLeft, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
 import { pendingLeaves } from '../membership/restart-to-leave.ts';
 import {
@@ -16,7 +16,7 @@ import {
   claimWithPolicy,
   retentionPolicy,
 } from '../retention.ts';
-import { isSurgeMember, withSurge } from '../rollout/surge.ts';
+import { withSurge } from '../rollout/surge.ts';
 import type { Plan, Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import type { LeaderRecord } from './leader-record.ts';
 import { electionLeftMs, hasWorkingLeader, needsTakeOver } from './take-over.ts';

@@ -12,7 +12,7 @@ import {
   NOW_MS,
   OLD_REVISION,
 } from '../testing/set-builder.ts';
-import { REASON_NAMES, reasonOf } from './down-reasons.ts';
+import { reasonOf } from './down-reasons.ts';
 import { HELD_BACK_ANNOTATION } from './held-back.ts';
 
 const ago = (seconds: number) => new Date(NOW_MS - seconds * 1000).toISOString();
@@ -126,5 +126,6 @@ it('OS-302: the rule, the planner and these tests have the same rows, in the sam
   expect(documented.map(([, name, revision]) => [name, revision === 'Its own'])).toEqual(
     ROWS.map(([name, verdict]) => [name, verdict === 'keep']),
   );
-  expect(REASON_NAMES).toEqual(ROWS.map(([name]) => name));
+  const planner = readFileSync(new URL('down-reasons.ts', import.meta.url), 'utf8');
+  expect(planner.match(/(?<=\{ name: ')\w+/g)).toEqual(ROWS.map(([name]) => name));
 });

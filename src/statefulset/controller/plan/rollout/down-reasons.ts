@@ -63,8 +63,6 @@ const REASONS: readonly Reason[] = [
 
 const MAY_LACK_QUORUM: Reason = { name: 'MayLackQuorum', applies: always, verdict: 'keep' };
 
-export const REASON_NAMES = [...REASONS, MAY_LACK_QUORUM].map(({ name }) => name);
-
 export function reasonOf(down: DownMember): Reason {
   const decides = ({ after, applies }: Reason) =>
     (after?.includes(down.trial.result) ?? true) && applies(down);

@@ -1,6 +1,5 @@
 // Adds extra members to an OrdinalSet beyond its replicas. They keep the serving capacity during an
 // update (OS-320), and are also used while the set has no leader (OS-321).
-import type { Pod } from '../../../../core/api/generated/types.ts';
 import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import {
@@ -12,7 +11,7 @@ import { parseRanges, type Range } from '../../../../core/api/ordinal/ordinal-ra
 import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { podSummariesOf, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
-import { ordinalOf } from '../identity.ts';
+import { EXTRA_ANNOTATION, isSurgeMember, ordinalOf } from '../identity.ts';
 import { effectiveRevisionOf } from '../member.ts';
 import { isLeaving } from '../membership/hooks.ts';
 import { noSpareMemberMessage } from '../membership/quorum.ts';
@@ -56,18 +55,13 @@ function specWithExtra(set: AnySet, extra: number): AnySetSpec {
   };
 }
 
-/** On a pod that the set has created beyond its replicas. */
-const EXTRA = 'apps.ordinal.dev/extra';
-
-export const isSurgeMember = ({ metadata }: Pod) => metadata.annotations?.[EXTRA] !== undefined;
-
 /** Annotates the new pods that are beyond the replicas of `asked`. */
 export function markSurgeMembers(asked: AnySet, stages: readonly PlanStage[]): PlanStage[] {
   const { indexOf } = desiredOrdinals(asked);
   const marked = (action: Action): Action => {
     if (action.type !== 'create-pod' || indexOf(ordinalOf(action.pod)) >= 0) return action;
     const { metadata } = action.pod;
-    const annotations = { ...metadata.annotations, [EXTRA]: 'true' };
+    const annotations = { ...metadata.annotations, [EXTRA_ANNOTATION]: 'true' };
     return { ...action, pod: { ...action.pod, metadata: { ...metadata, annotations } } };
   };
   return stages.map((stage) =>

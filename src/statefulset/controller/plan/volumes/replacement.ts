@@ -8,12 +8,12 @@ import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
+import { isSurgeMember } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { deletionOrHookAction } from '../membership/hooks.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
 import { listedOrdinals } from '../ordinals.ts';
 import { hasStarted } from '../rollout/pod-health.ts';
-import { isSurgeMember } from '../rollout/surge.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
 import { isStable } from './stable-members.ts';
 

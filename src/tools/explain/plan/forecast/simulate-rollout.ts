@@ -17,11 +17,10 @@ import {
   withAcceptance,
 } from '../../../../statefulset/controller/plan/acceptance/stalled-set.ts';
 import { podSummariesOf } from '../../../../statefulset/controller/plan/cache/pod-facts.ts';
-import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { isSurgeMember, ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { planReleasedClaims } from '../../../../statefulset/controller/plan/leader/removed-members.ts';
 import { leaveFailure } from '../../../../statefulset/controller/plan/membership/leave.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
-import { isSurgeMember } from '../../../../statefulset/controller/plan/rollout/surge.ts';
 import type {
   Action,
   Plan,

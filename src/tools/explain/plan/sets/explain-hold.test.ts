@@ -157,7 +157,7 @@ it('OS-342: a member that may crash for lack of its peers leaves the update to t
   expect(obstacle?.how).toMatch(/^web-2 crashes .* first remove the cause that keeps web-0, web-1/);
   expect(rollback?.commands[0]?.args.slice(0, 2)).toEqual(['rollout', 'undo']);
   expect(update?.how).toMatch(/^only if its log shows that it fails for lack of its peers/);
-  expect(restore?.how).toMatch(/kubectl patch keeps the strategy's fields/);
+  expect(restore?.how).toMatch(/`kubectl patch` keeps the strategy's fields/);
   await expectStepsToWork(kubelet);
 });
 

@@ -34,7 +34,7 @@ function restoredStrategy(set: AnySet, updateStrategy = set.spec?.updateStrategy
 }
 
 const KEEPS_FIELDS =
-  "kubectl patch keeps the strategy's fields afterwards, so server-side apply needs --force-conflicts to change one, and cannot remove it";
+  "Afterwards, `kubectl patch` keeps the strategy's fields, so server-side apply needs --force-conflicts to change one, and cannot remove it";
 
 /** Below the partition, a lost pod would get the old template again (SS-421). */
 function restoringStep(set: AnySet, updated: readonly Pod[]): Step {
