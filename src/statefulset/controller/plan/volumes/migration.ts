@@ -2,6 +2,7 @@
 // immutable, so `data-web-0-next` is created beside `data-web-0`, a pod copies the data while the
 // member is stopped, and then a new PVC with the old name gets the new volume.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
@@ -13,7 +14,11 @@ import {
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
-import { deletedWith, UNEXAMINED } from '../../../../core/volume-guard/plan/reason.ts';
+import {
+  isProvisioned,
+  deletedWith,
+  UNEXAMINED,
+} from '../../../../core/volume-guard/plan/reason.ts';
 import { buildClaims, needsStorageClassChange, OLD_VOLUME_ANNOTATION } from '../claims.ts';
 import { parsePodName, ownerReferenceToSet } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
@@ -140,8 +145,19 @@ const isBoundTo = (volume: string, claim: PersistentVolumeClaim | undefined) =>
  */
 function enlargedClaims({ set, claim }: Snapshot, ordinal: number): PersistentVolumeClaim[] {
   return buildClaims(set, ordinal).map((wanted) =>
-    withAtLeastSizeOf(wanted, claim(nameOf(wanted))),
+    withAtLeastSizeOf(withoutIgnoredSelector(wanted, claim(nameOf(wanted))), claim(nameOf(wanted))),
   );
+}
+
+/** Earlier embedded clusters have provisioned volumes for PVCs with a selector, and now refuse. */
+function withoutIgnoredSelector(
+  wanted: PersistentVolumeClaim,
+  old: PersistentVolumeClaim | undefined,
+): PersistentVolumeClaim {
+  const { selector, ...spec } = wanted.spec ?? {};
+  const wasIgnored =
+    selector && old && isProvisioned(old) && semanticEqual(old.spec?.selector, selector);
+  return wasIgnored ? { ...wanted, spec } : wanted;
 }
 
 /**
