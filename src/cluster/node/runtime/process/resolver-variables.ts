@@ -62,8 +62,6 @@ export function resolverVariables(
     writeHostsFile(hostsFile, hostsText([], { machineHosts: readTextOrEmpty('/etc/hosts') }));
   return {
     ...preload,
-    // AddressSanitizer also rejects the way in which this library opens the C library by default.
-    NSS_WRAPPER_DISABLE_DEEPBIND: '1',
     NSS_WRAPPER_HOSTS: hostsFile,
     // Its hash table does not grow.
     NSS_WRAPPER_MAX_HOSTENTS: String(2 * NAMES_MAX),
