@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { revisionOf } from '../identity.ts';
-import { buildOrdinalSet, createdPods, planForPods } from '../testing/rules-test-kit.ts';
+import { buildOrdinalSet, createdPods, members, planForPods } from '../testing/rules-test-kit.ts';
 import {
   actionTexts,
   buildControllerRevision,
@@ -98,6 +98,20 @@ describe.each(['Parallel', 'OrderedReady'])('%s', (podManagementPolicy) => {
       'web-2 at web-old',
     ]);
   });
+});
+
+it('OS-302: in an ordered set, a member that has yet to join tries a revision after the others', () => {
+  const spec = { podManagementPolicy: 'OrderedReady', hooks: { join: { command: ['join'] } } };
+  const set = { ...buildOrdinalSet(spec), status: { replicas: 3, members: '0-1' } };
+  const pods = members(set, ['ready', 'unready', 'unready'], 'web-middle');
+  expect(actionTexts(planForPods(set, pods))).toEqual(['delete web-1 (update)']);
+});
+
+it('OS-302: the only pod of an ordered set keeps its revision while the first one departs', () => {
+  const set = buildOrdinalSet();
+  const waiting = buildMember(set, 0, { state: 'pending', revision: 'web-old' });
+  const departing = buildMember(set, 3, { state: 'unready' });
+  expect(actionTexts(planForPods(set, [waiting, departing]))).toEqual([]);
 });
 
 it('OS-334: if all pods are lost, each is recreated at the revision that the status recorded', () => {
