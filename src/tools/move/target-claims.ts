@@ -13,6 +13,7 @@ import { resourceQuotas } from '../../core/api/other-resources.ts';
 import { persistentVolumeClaims, storageClasses } from '../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { listAll } from '../../core/client/list-all.ts';
+import { isProvisioned } from '../../core/volume-guard/plan/reason.ts';
 import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
 import { defaultAmong } from '../backup/restore/plan/cluster-storage.ts';
 import { copyRequestOf, type CopyRoute } from './copy-order.ts';
@@ -49,7 +50,8 @@ export async function tryTargetClaims(trial: ClaimTrial): Promise<PersistentVolu
         continue;
       }
       const room = effectiveSizeOf(claim);
-      const shape = { set: to.set, ordinal, room, original: from.set, classes };
+      const wasProvisioned = isProvisioned(claim);
+      const shape = { set: to.set, ordinal, room, original: from.set, classes, wasProvisioned };
       const wanted = claimFor(withoutClusterFields(claim) as PersistentVolumeClaim, shape);
       const storageClassName = wanted.spec?.storageClassName ?? defaultClass;
       const assumed = { ...wanted, spec: { ...wanted.spec, storageClassName } };
@@ -74,7 +76,7 @@ async function dryRun(site: MoveCluster, claim: PersistentVolumeClaim) {
   }
 }
 
-async function readQuotas({ client }: MoveCluster, namespace: string) {
+export async function readQuotas({ client }: MoveCluster, namespace: string) {
   const listing = listAll<ResourceQuota>(client.resource(resourceQuotas), { namespace });
   return (await listing.catch(ignoring(isNotFoundOrForbidden)))?.items ?? [];
 }

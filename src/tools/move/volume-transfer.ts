@@ -14,7 +14,12 @@ import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { commandOf, quotedCommand, type Command } from '../../core/base/pure/command.ts';
 import { notEmptyText, reserveCommand } from '../../core/volume-guard/plan/judge-emptiness.ts';
-import { UNEXAMINED, isUnexamined, type LossReason } from '../../core/volume-guard/plan/reason.ts';
+import {
+  isProvisioned,
+  UNEXAMINED,
+  isUnexamined,
+  type LossReason,
+} from '../../core/volume-guard/plan/reason.ts';
 import { finishVolumeReturns, returnVolume } from '../../core/volume-guard/return-volume.ts';
 import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
 import { copyRequestOf, type CopyRoute } from './copy-order.ts';
@@ -190,7 +195,8 @@ export class VolumeTransfer {
         known: await readStorageClassNames(site),
         chosen: this.#options.storageClass,
       };
-      const wanted = { set: view[to].set, ordinal, room, original, classes };
+      const wasProvisioned = isProvisioned(claim);
+      const wanted = { set: view[to].set, ordinal, room, original, classes, wasProvisioned };
       await api.create(claimFor(withoutClusterFields(claim) as PersistentVolumeClaim, wanted));
     } else if (isTerminating(there) || (to === 'away' && !isCopyOf(there, original))) {
       const why = isTerminating(there) ? 'is being deleted' : 'contains other data';

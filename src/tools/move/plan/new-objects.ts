@@ -113,19 +113,23 @@ export function claimFor(
     room: string | number;
     original: AnySet;
     classes: TargetStorageClasses;
+    /** A provisioner has created the source's volume, so the template's selector was ignored. */
+    wasProvisioned?: boolean;
   },
 ): PersistentVolumeClaim {
-  const { set, ordinal, room, original, classes } = to;
+  const { set, ordinal, room, original, classes, wasProvisioned } = to;
   const { name = '', namespace = '', labels = {}, annotations } = portable.metadata;
   const template = memberClaims(set, ordinal).findLast(
     (claim) => `${nameOf(claim)}-${podNameOf(set, ordinal)}` === name,
   );
   const { selector: _here, volumeAttributesClassName: _too, ...own } = portable.spec ?? {};
-  const spec = template?.spec ?? withClass({ spec: own }, classes).spec;
+  const { selector, ...ofTemplate } = template?.spec ?? {};
+  const spec = template?.spec ? ofTemplate : withClass({ spec: own }, classes).spec;
   const asked = template?.spec?.resources?.requests?.['storage'] ?? room;
   const storage = compareQuantities(parseQuantity(asked), parseQuantity(room)) > 0 ? asked : room;
   // The data source is dropped, because the PVC gets its data from the move.
   const { dataSource: _none, dataSourceRef: _neither, ...plain } = spec ?? {};
+  const selecting = selector && !wasProvisioned && { selector };
   const marks = {
     ...annotations,
     [COPY_OF_ANNOTATION]: uidOf(original),
@@ -136,7 +140,7 @@ export function claimFor(
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name, namespace, labels, annotations: marks },
-    spec: { ...plain, resources: { requests: { storage: String(storage) } } },
+    spec: { ...plain, ...selecting, resources: { requests: { storage: String(storage) } } },
   };
 }
 
