@@ -31,9 +31,12 @@ const DIRECTORIES = `A command notices that a database is [outside its PVC](dele
 stops the pod, only if it knows the data directory. The table has that of the official image. Where
 it has none, the directory depends on settings, so a command can at most guess and warn. A backup
 [stops no pod whose PVCs are empty](backup.md#empty-volumes), whatever the program, and is partial
-if it lacks a database that always writes files.`;
+if it lacks a database that always writes files.
 
-const FAMILIES = `The rule \`image-replaced\` tells the official images from those of Bitnami, Red Hat, Percona,
+The official ZooKeeper also keeps its transaction log in \`/datalog\`, unless it has your own \`zoo.cfg\`. A config
+server of MongoDB uses \`/data/configdb\`. For \`postgres:latest\`, the directory of version 18 is a guess.`;
+
+const FAMILIES = `The rule \`image-replaced\` tells the official images from Docker's hardened ones and those of Bitnami, Red Hat, Percona,
 Zalando (Spilo) and Crunchy Data. A change of family is an error if the new image looks for the
 files elsewhere on the volume, or lacks the configuration that Bitnami's PostgreSQL keeps outside
 them. Otherwise it is a warning. An image of the same name from an unknown registry counts as a copy.`;
@@ -158,6 +161,13 @@ test('the reference of the catalog is up to date', async () => {
     table(
       ['Database', 'Official image', 'Other protected images', 'Writes files'],
       CATALOG.filter(({ application }) => !application).map(protectionRowOf),
+    ),
+    'Each directory was read in a file of a repository on GitHub.',
+    table(
+      ['Database', 'Image', 'Repository', 'File'],
+      CATALOG.flatMap(({ name, files: { sources = {} } = {} }) =>
+        Object.entries(sources).map(([family, source]) => [name, family, ...source.map(code)]),
+      ),
     ),
     '## Image families',
     FAMILIES,

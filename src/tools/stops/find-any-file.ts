@@ -6,7 +6,9 @@ import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { mountPathOf, outputOf, type Shell } from '../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { STORAGE_ENTRIES } from '../../core/volume-guard/plan/storage-entries.ts';
-import { serversOfPod } from '../catalog/plan/data/servers.ts';
+import { savesOnPvc } from '../catalog/plan/data/persistence.ts';
+import { serversIn } from '../catalog/plan/data/servers.ts';
+import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
 
 /** Only `absent` is evidence that the files are elsewhere. */
 export type LookResult = 'found' | 'absent' | 'not-examined';
@@ -48,7 +50,9 @@ export async function warnOfEmptyVolumes(
   { pod, claims }: { pod: Pod | undefined; claims: readonly PersistentVolumeClaim[] },
   work: OperationContext,
 ): Promise<void> {
-  if (!pod?.spec || serversOfPod(pod.spec).some(({ database }) => database.savesOnStop)) return;
+  if (!pod?.spec) return;
+  const servers = serversIn(podWorkloadOf(pod), { objects: new Map() });
+  if (servers.some((server) => server.database.savesOnStop && savesOnPvc(server))) return;
   if ((await lookForAnyFile(shell, claims, work)) !== 'absent') return;
   work.warn(
     `PVC ${claims.map(nameOf).join(', ')} is empty, so the data may be elsewhere, such as in the container of pod ${nameOf(pod)}, and is then lost when that pod stops`,

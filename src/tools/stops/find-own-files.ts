@@ -17,9 +17,10 @@ import type { OperationContext } from '../../core/volume-copy/operation-context.
 import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
 import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../core/volume-copy/second-mount.ts';
-import type { DataOutside } from '../catalog/plan/data/data-outside.ts';
+import { fileNamesOf, type DataOutside } from '../catalog/plan/data/data-outside.ts';
 import { mountedClaimsOf } from '../catalog/plan/data/workload.ts';
 import { findInVolumes, type LookResult } from './find-any-file.ts';
+import { usesFilesOnPvc } from './look-in-container.ts';
 import { containerStatusOf } from './plan/lost-data.ts';
 import type { PodWithDataOutside } from './plan/stop-losses.ts';
 
@@ -47,8 +48,8 @@ export async function hasOwnFilesOnPvc(
 
 /**
  * Finds out for each server whether it has written its files to a PVC since it started. Older files
- * prove nothing, because they may be from before the mount was changed. One helper pod serves all
- * servers of the pod. It throws only if the operation is aborted.
+ * may be from before the mount was changed, so they count only if its container has no others. One
+ * helper pod serves all servers of the pod. It throws only if the operation is aborted.
  */
 export async function lookForOwnFiles(
   cluster: OpenCluster,
@@ -77,8 +78,13 @@ export async function lookForOwnFiles(
     findUser: () => runningUserOf(cluster, member),
   };
   const look = async (shell: Shell) => {
-    for (const target of targets)
-      results.set(target.outside, await lookForNewFiles(shell, target, mounted));
+    for (const target of targets) {
+      const { result, hasOlder } = await lookForNewFiles(shell, target, mounted);
+      const isIdle = hasOlder && (await usesFilesOnPvc(cluster, { ...target, pod }, work));
+      // A log begins with the first write, so its absence shows nothing.
+      const isPart = target.outside.directory.content !== 'files' && result === 'absent';
+      results.set(target.outside, isIdle ? 'found' : isPart ? 'not-examined' : result);
+    }
   };
   // The loss of this helper pod is no reason to restart the whole operation.
   const apart = { ...work, onHelperLost: undefined };
@@ -101,14 +107,13 @@ interface Target {
 
 /** Returns the result instead if it needs no helper pod, or if none can find it. */
 function targetOf(outside: DataOutside, { pod, claims }: PodSearch): Target | LookResult {
-  const { server, directory } = outside;
+  const { server } = outside;
   const mounted = mountedClaimsOf(server);
   if (mounted.length === 0) return 'absent';
   const own = claims.filter((claim) => mounted.includes(nameOf(claim)) && !isBlock(claim));
-  const names = server.database.files?.names;
+  const names = fileNamesOf(outside);
   const startedMs = parseTime(containerStatusOf(pod, server.container)?.state?.running?.startedAt);
-  if (directory.content !== 'files' || !names || startedMs === undefined || own.length === 0)
-    return 'not-examined';
+  if (!names || startedMs === undefined || own.length === 0) return 'not-examined';
   return { outside, names, startedMs, own };
 }
 
@@ -116,7 +121,7 @@ async function lookForNewFiles(
   shell: Shell,
   { outside, names, startedMs, own }: Target,
   mounted: readonly PersistentVolumeClaim[],
-): Promise<LookResult> {
+): Promise<{ result: LookResult; hasOlder?: boolean }> {
   const find = findInVolumes(
     own.map((claim) => mounted.indexOf(claim)),
     `-maxdepth ${DEPTH_MAX}`,
@@ -126,7 +131,7 @@ async function lookForNewFiles(
   // The first line shows whether a directory was unreadable, and the last has the newest time.
   const output = await outputOf(shell, `{ ${times} || echo -1; } | sort -n | sed -n '1p;$p'`);
   const [first, newestSeconds = 0] = output.split('\n', 2).map(Number);
-  if (1000 * newestSeconds >= startedMs) return 'found';
+  if (1000 * newestSeconds >= startedMs) return { result: 'found' };
   const hasSeenAll = first !== -1 && own.length === new Set(mountedClaimsOf(outside.server)).size;
-  return hasSeenAll ? 'absent' : 'not-examined';
+  return { result: hasSeenAll ? 'absent' : 'not-examined', hasOlder: newestSeconds > 0 };
 }

@@ -41,11 +41,15 @@ export async function readDataOutside(
     const servers = workload.disks.length > 0 ? serversIn(workload, { objects }) : [];
     if (servers.length === 0) continue;
     const namespace = namespaceOf(pod);
-    for (const name of podReferences(pod).configMaps) await read(configMaps, namespace, name);
+    const containers = servers.map(({ container }) => container);
+    const mounted = containers.flatMap(({ volumeMounts = [] }) =>
+      volumeMounts.map(({ name }) => name),
+    );
+    const volumes = pod.spec?.volumes?.filter(({ name }) => mounted.includes(name));
+    const used = podReferences({ ...pod, spec: { containers, volumes } });
+    for (const name of used.configMaps) await read(configMaps, namespace, name);
+    for (const name of used.secrets) await read(secrets, namespace, name);
     for (const server of servers.filter((candidate) => dataOutsidePvc(candidate))) {
-      // Only the names of a Secret's keys are used, which tell whether it may move the files.
-      for (const { secretRef } of server.container.envFrom ?? [])
-        await read(secrets, namespace, secretRef?.name);
       const node: Node | undefined = await read(nodes, '', pod.spec?.nodeName);
       const outside = dataOutsidePvc(server, node?.status?.nodeInfo?.containerRuntimeVersion)!;
       const reference = controllerOf(pod);

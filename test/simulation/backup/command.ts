@@ -154,6 +154,9 @@ export class Command {
         throw new StreamFailure('the pod does not exist');
       });
     const original = call.command.at(-1) ?? '';
+    // The file system of this machine is not that of a member's container.
+    if (original.includes('end-of-search'))
+      return { exitCode: 0, stdout: Buffer.from(site.search(original)), stderr: Buffer.alloc(0) };
     if (original.includes('/proc/')) return await time.hold(this.#stop(original));
     let script = original;
     for (const { name, mountPath } of spec?.containers[0]?.volumeMounts ?? []) {

@@ -231,3 +231,19 @@ describe.skipIf(!hasGnuTar)('a backup of Redis', () => {
       expect(await backUp(app, STOPPING)).not.toContain('appendonly');
     }));
 });
+
+test.skipIf(!hasGnuTar).for<[string, boolean]>([
+  ['/data', true],
+  ['/store', false],
+])('a Redis in an unknown image with an empty PVC at %s is stopped: %s', ([mountPath, isStopped]) =>
+  play(async (app) => {
+    const volumeMounts = [{ name: 'data', mountPath }];
+    await app.start(running('sessions:1', { command: ['redis-server'], volumeMounts }));
+    const uid = await uidOfPod(app);
+    const text = await backUp(app, STOPPING);
+    expect([(await uidOfPod(app)) !== uid, text.includes('CONFIG GET dir')]).toEqual([
+      isStopped,
+      !isStopped,
+    ]);
+  }),
+);

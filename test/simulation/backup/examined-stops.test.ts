@@ -1,4 +1,6 @@
 // The commands that stop a pod look at its PVC before they ask about a database outside it.
+import { utimesSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
@@ -66,6 +68,22 @@ describe.skipIf(!hasGnuTar)('a database that seems to be outside its PVC', () =>
       const ofMount = expect.stringContaining('[data-not-on-pvc]');
       expect(await questions(app)).toEqual(['', '', '', '', ofMount]);
     }));
+
+  test.for<[string, string, string, boolean]>([
+    ['is a link to the PVC', '/data/db\n./PG_VERSION\n', '', true],
+    ['is empty, like the rest of the container', '/var/lib/postgresql/data\n', '', true],
+    ['is missing, and only the image has such a file', '', '1000\n', true],
+    ['has the files', '/var/lib/postgresql/data\n./PG_VERSION\n', '', false],
+    ['is empty, but another has new files', '/var/lib/postgresql/data\n', '9000000000\n', false],
+  ])('and is idle is judged by its directory, which %s', ([, own, others, isCleared]) =>
+    play(async (app) => {
+      await start(app, '/data');
+      await app.write('17', 'PG_VERSION');
+      utimesSync(join(await app.site.directoryOf('default', 'data-db-0'), 'PG_VERSION'), 1, 1);
+      app.site.search = (script) => `${script.includes('pwd') ? own : others}end-of-search\n`;
+      expect((await questions(app))[0] === '').toBe(isCleared);
+    }),
+  );
 
   test('is examined by apply too, also if the manifest has no namespace', () =>
     play(async (app) => {

@@ -59,6 +59,8 @@ export class Site {
   onStop: (pod: Pod) => void = () => {};
   /** Called with the name of each new PersistentVolume. */
   onVolume: (name: string) => void = () => {};
+  /** What a search in a member's container prints. By default, its image has no shell. */
+  search: (script: string) => string = () => '';
   /** By `namespace/name` of the pod. */
   readonly logs = new Map<string, string>();
   readonly client: Client;

@@ -13,8 +13,13 @@ import {
   acceptsDataOutside,
   dataOutsidePvc,
 } from '../../catalog/plan/data/data-outside.ts';
-import { savesOnStop } from '../../catalog/plan/data/persistence.ts';
-import { serversIn } from '../../catalog/plan/data/servers.ts';
+import {
+  keepsWritesInMemory,
+  mustHaveFiles,
+  savesOnPvc,
+  savesOnStop,
+} from '../../catalog/plan/data/persistence.ts';
+import { hasKnownImage, serversIn } from '../../catalog/plan/data/servers.ts';
 import {
   mountedClaimsOf,
   podWorkloadOf,
@@ -62,11 +67,14 @@ export const databaseServersOf = ({ pod, known }: PodWithClaims) =>
 
 /** A server that always writes files has them elsewhere if the PVCs are empty. */
 const hasWritingServer = (user: PodWithClaims) =>
-  databaseServersOf(user).some(({ database }) => database.files?.alwaysWrites);
+  databaseServersOf(user).some(
+    (server) => server.database.files?.alwaysWrites ?? mustHaveFiles(server) === 'certainly',
+  );
 
-function hasLateWriter(user: PodWithClaims): boolean {
+/** The servers on these PVCs that may have data without a file. */
+function lateWritersOf(user: PodWithClaims) {
   const names = user.claims.map(nameOf);
-  return databaseServersOf(user).some(
+  return databaseServersOf(user).filter(
     (server) => savesOnStop(server) && mountedClaimsOf(server).some((name) => names.includes(name)),
   );
 }
@@ -74,7 +82,8 @@ function hasLateWriter(user: PodWithClaims): boolean {
 /** Whether a pod whose PVCs have no file may write the first one when it stops. */
 export function mayWriteOnStop(user: PodWithClaims): boolean {
   if (hasWritingServer(user)) return false;
-  return hasLateWriter(user) || (user.isAccepted && writesTo(user.claims, user.pod));
+  if (lateWritersOf(user).some(savesOnPvc)) return true;
+  return user.isAccepted && writesTo(user.claims, user.pod);
 }
 
 /** A count of zero says nothing about the excluded paths, which only the look sees. */
@@ -99,7 +108,10 @@ export function emptyVolumeWarnings(
     const isEmpty = copy.claims.every((claim) => isSeenEmpty(claim, copy, measures));
     if (!isRunning || !isEmpty || copy.isAccepted) continue;
     // A Redis that has not saved yet gets the warning about its unsaved keys instead.
-    if (hasLateWriter(copy) && !hasServerOutside(copy)) continue;
+    const hasNotSaved = lateWritersOf(copy).some(
+      (server) => savesOnPvc(server) && (hasKnownImage(server) || keepsWritesInMemory(server)),
+    );
+    if (hasNotSaved && !hasServerOutside(copy)) continue;
     append(byWorkload, copy.title, copy);
   }
   return [...byWorkload].map(([title, users]) => warningOf(title, users));
@@ -115,6 +127,9 @@ function warningOf(title: string, users: readonly CopiedUser[]): string {
   const notStopped = users.find(({ method }) => method === 'empty');
   if (!notStopped) return text;
   const kept = `${text}. A pod with empty PVCs is not stopped`;
+  const [unplaced] = hasWritingServer(notStopped) ? [] : lateWritersOf(notStopped);
+  if (unplaced && !savesOnPvc(unplaced))
+    return `${kept}. See where ${unplaced.database.name} writes, with the query \`CONFIG GET dir\`. If that is on the PVC, name it with --dir. Otherwise take a dump, and then mount the PVC there`;
   if (!mayWriteOnStop({ ...notStopped, isAccepted: true }) || hasServerOutside(notStopped))
     return kept;
   return `${kept}. If the program writes its files only when it stops, have it stopped with the annotation ${ACCEPT_DATA_OUTSIDE} on ${title}, whose value is your reason`;

@@ -2,11 +2,14 @@
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { ownDisksOf } from '../../catalog/plan/data/data-directories.ts';
-import { dataOutsidePvc, type DataOutside } from '../../catalog/plan/data/data-outside.ts';
-import { settingsText } from '../../catalog/plan/data/data-paths.ts';
-import { startsServerDirectly } from '../../catalog/plan/data/server-commands.ts';
-import { hasKnownImage, type DatabaseContainer } from '../../catalog/plan/data/servers.ts';
-import { containerStatusOf, correctionOf, whereText } from '../../stops/plan/lost-data.ts';
+import {
+  dataOutsidePvc,
+  locationText,
+  type DataOutside,
+} from '../../catalog/plan/data/data-outside.ts';
+import { mustHaveFiles } from '../../catalog/plan/data/persistence.ts';
+import type { DatabaseContainer } from '../../catalog/plan/data/servers.ts';
+import { containerStatusOf, correctionOf } from '../../stops/plan/lost-data.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
@@ -15,7 +18,7 @@ import { isSeenEmpty, databaseServersOf, type CopiedUser } from './empty-volumes
 export function absenceText(outside: DataOutside): string {
   const what = outside.directory.content === 'files' ? 'the database' : 'a part of the database';
   const absence = outside.isCertain ? 'is not in the backup' : 'is probably not in the backup';
-  return `${what} ${absence}, because ${whereText(outside)}. To correct that, ${correctionOf(outside)}`;
+  return `${what} ${absence}, because ${locationText(outside)}. To correct that, ${correctionOf(outside)}`;
 }
 
 /** For a server that its manifests show outside its PVCs, and that the look has not found. */
@@ -26,7 +29,7 @@ export function absentByFinding(
 ): LeftOutItem[] {
   const { server, isCertain } = outside;
   const isRunning = containerStatusOf(pod, server.container)?.state?.running !== undefined;
-  if (!isCertain || !isRunning || !mustHaveFiles(server)) return [];
+  if (!isCertain || !isRunning || mustHaveFiles(server) !== 'certainly') return [];
   return itemsOf(ownClaimsOf(server, claims), absenceText(outside));
 }
 
@@ -41,22 +44,16 @@ export function absentByMeasure(
   if (copy.isAccepted) return [];
   return databaseServersOf(copy).flatMap((server) => {
     const own = ownClaimsOf(server, copy.claims);
-    if (!containerStatusOf(copy.pod, server.container)?.ready || !mustHaveFiles(server)) return [];
+    const isReady = containerStatusOf(copy.pod, server.container)?.ready;
+    if (!isReady || mustHaveFiles(server) !== 'certainly') return [];
     if (!own.every((claim) => isSeenEmpty(claim, copy, measures))) return [];
     const outside = dataOutsidePvc(server);
     const advice = outside
-      ? `Its manifests suggest that ${whereText(outside)}. To correct that, ${correctionOf(outside)}`
+      ? `Its manifests suggest that ${locationText(outside)}. To correct that, ${correctionOf(outside)}`
       : 'Take a dump first, then mount the PVC at the data directory of the server, and load the dump';
     const reason = `the database is not in the backup, because ${server.database.name} runs and always writes files, but the PVC has none. ${advice}`;
     return itemsOf(own, reason);
   });
-}
-
-/** That a script starts the server is only a guess. */
-function mustHaveFiles(server: DatabaseContainer): boolean {
-  const { alwaysWrites, noneIf } = server.database.files ?? {};
-  if (!alwaysWrites || noneIf?.test(settingsText(server))) return false;
-  return hasKnownImage(server) && startsServerDirectly(server);
 }
 
 /** Empty if one of the server's PVCs is excluded, or is not among `claims`. */

@@ -103,13 +103,15 @@ export function catalogEntryOf(container: HasImage): Database | undefined {
 const ENTRIES = new WeakMap<HasImage, Database | undefined>();
 
 function findIn(entries: readonly Database[], { image }: HasImage): Database | undefined {
-  const { owner, name } = parseImage(image);
+  const { owner, name, tag } = parseImage(image);
   const isOtherProgram = [COMPANION_NAME_PATTERN, PROXY_NAME_PATTERN, CLIENT_IMAGE].some(
     (pattern) => pattern.test(name),
   );
   return entries.find(
     (entry) =>
-      entry.repository?.test(`${owner}/${name}`) || (!isOtherProgram && entry.image?.test(name)),
+      (entry.repository?.test(`${owner}/${name}`) ||
+        (!isOtherProgram && entry.image?.test(name))) &&
+      !entry.otherTags?.test(tag),
   );
 }
 

@@ -7,6 +7,8 @@ export interface Database {
   readonly name: string;
   /** Matches the last part of the name of its images, such as `postgres`. */
   readonly image?: RegExp;
+  /** Matches the tags under which the same repository publishes another program. */
+  readonly otherTags?: RegExp;
   /** Matches `OWNER/NAME`, for images whose name alone says too little. */
   readonly repository?: RegExp;
   /**
@@ -110,7 +112,14 @@ export interface VersionRules {
 }
 
 /** Who has built an image. The families differ in their directories, users and variables. */
-export type ImageFamily = 'official' | 'Bitnami' | 'Red Hat' | 'Percona' | 'Spilo' | 'Crunchy Data';
+export type ImageFamily =
+  | 'official'
+  | 'Docker Hardened'
+  | 'Bitnami'
+  | 'Red Hat'
+  | 'Percona'
+  | 'Spilo'
+  | 'Crunchy Data';
 
 /** A function gets the major version, or 0 if that is unknown. Some versions have no such path. */
 type PathByVersion = string | ((major: number) => string | undefined);
@@ -118,8 +127,16 @@ type PathByVersion = string | ((major: number) => string | undefined);
 export interface DataFileLayout {
   /** Where the images keep the files unless a setting moves them. */
   readonly directories?: Partial<Record<ImageFamily, PathByVersion>>;
+  /** For each of the `directories`, the repository on GitHub and the file that show it. */
+  readonly sources?: Partial<Record<ImageFamily, readonly [repository: string, file: string]>>;
   /** The volume that the official image declares for the data files. */
   readonly volume?: PathByVersion;
+  /** The other volumes that it declares for data. */
+  readonly otherVolumes?: readonly string[];
+  /** The default of a server whose settings give it another role. Bitnami's scripts ignore it. */
+  readonly inOtherRole?: { readonly when: RegExp; readonly directory: string };
+  /** The query with which a running server shows its data directory. */
+  readonly query?: string;
   /**
    * The subdirectories that have all the data, each with its content. Volumes may be mounted at
    * them instead of at the data directory.
@@ -141,7 +158,7 @@ export interface DataFileLayout {
    */
   readonly option?: RegExp;
   /** Essential files that a variable or an option can move out of the data directory. */
-  readonly further?: readonly { readonly content: string; readonly setting: RegExp }[];
+  readonly further?: readonly FurtherFiles[];
   /**
    * Matches the settings of members that store no data, such as members that only route requests.
    */
@@ -166,6 +183,15 @@ export interface DataFileLayout {
    * end.
    */
   readonly strictLoading?: string;
+}
+
+export interface FurtherFiles {
+  readonly content: string;
+  readonly setting: RegExp;
+  /** Shell patterns for their names. */
+  readonly names?: readonly string[];
+  /** Their directory in the file that the official entrypoint writes, unless that file exists. */
+  readonly generated?: { readonly directory: string; readonly file: string };
 }
 
 /** The storage backends of a server. No backend can read the data of another. */

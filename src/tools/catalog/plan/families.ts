@@ -1,13 +1,14 @@
 // Identifies the vendor of a database image, and the directory and owner of its data files.
 import type { Database, ImageFamily } from './database.ts';
 import { parseImage } from './image.ts';
-import { versionOf } from './versions.ts';
+import { floatingTagOf, versionOf } from './versions.ts';
 
 /**
  * The pattern of each image family, which is matched against `OWNER/NAME:TAG`. A mirror of a
  * Bitnami image has another owner, so it is recognized by the form of its tag.
  */
 const FAMILIES: readonly (readonly [ImageFamily, RegExp])[] = [
+  ['Docker Hardened', /^dhi\.io\//],
   ['Bitnami', /^bitnami\w*\/|-(debian|photon|ol)-\d+(-r\d+)?$/],
   ['Red Hat', /^(sclorg|rhscl|rhel\d+|centos\d*|fedora)\//],
   ['Percona', /^percona(lab)?\/|\/percona/],
@@ -40,14 +41,28 @@ export function defaultDataDirectoryOf(
   return directory(versionOf(image, database)?.[0] ?? 0);
 }
 
-/**
- * The volume that the image declares for the files. Undefined unless its name and tag identify it.
- */
-export function imageVolumeOf(image: string | undefined, database: Database): string | undefined {
-  const volume = imageFamilyOf(image, database) === 'official' ? database.files?.volume : undefined;
-  if (typeof volume !== 'function') return volume;
+/** The volumes that the image declares for its data, as far as its name and tag identify them. */
+export function imageVolumesOf(image: string | undefined, database: Database): string[] {
+  if (imageFamilyOf(image, database) !== 'official') return [];
+  const { volume, otherVolumes = [] } = database.files ?? {};
   const [major] = versionOf(image, database) ?? [];
-  return major === undefined ? undefined : volume(major);
+  const main = typeof volume === 'function' ? major !== undefined && volume(major) : volume;
+  return main ? [main, ...otherVolumes] : [...otherVolumes];
+}
+
+/**
+ * For an official image with a tag such as `latest`: the paths of the newest version, if they
+ * depend on the version. A node may still run an older image under that tag.
+ */
+export function latestLayoutOf(image: string | undefined, database: Database) {
+  const { versions, files: { directories, volume } = {} } = database;
+  const [major] = (versions && floatingTagOf(image, versions)?.least) ?? [];
+  const directory = isDockerOfficial(image) ? directories?.official : undefined;
+  if (major === undefined || typeof directory !== 'function') return undefined;
+  return {
+    directory: directory(major),
+    volume: typeof volume === 'function' ? volume(major) : volume,
+  };
 }
 
 export const isDockerOfficial = (image: string | undefined) =>

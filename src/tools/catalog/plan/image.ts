@@ -14,7 +14,8 @@ export function parseImage(text = ''): Image {
   const folders = reference.split('/');
   const [name = '', tag = ''] = (folders.pop() ?? '').split(':');
   const owner = folders.at(-1) ?? 'library';
-  const isRegistry = folders.length === 1 && /[.:]|^localhost$/.test(owner);
+  // A mirror may have the official images at its top. Docker's hardened images are no such copies.
+  const isRegistry = folders.length === 1 && /[.:]|^localhost$/.test(owner) && owner !== 'dhi.io';
   return { name, owner: isRegistry ? 'library' : owner, tag, hasDigest: digest !== undefined };
 }
 

@@ -29,7 +29,7 @@ export function versionOf(image: string | undefined, { versions }: Database): Ve
 }
 
 /** For a tag that follows the releases, as `latest` does: its name, and its earliest version. */
-function floatingTagOf(image: string | undefined, { latest, floating = {} }: VersionRules) {
+export function floatingTagOf(image: string | undefined, { latest, floating = {} }: VersionRules) {
   const { tag } = parseImage(image);
   const [name, least] = Object.entries(floating).find(([one]) => one === tag.split('-')[0]) ?? [];
   if (name === undefined && !NEWEST_TAG.test(tag)) return undefined;

@@ -1,11 +1,8 @@
 // Pairs the containers of two versions that work on the same files.
 import { CATALOG, databaseOf, catalogEntryOf } from '../../catalog/plan/catalog.ts';
+import type { ContainerInVersion } from '../../catalog/plan/data/container-settings.ts';
 import { directoriesOf, locateVolume } from '../../catalog/plan/data/data-directories.ts';
-import {
-  commandAndConfigTextsOf,
-  variablesOf,
-  type ContainerInVersion,
-} from '../../catalog/plan/data/data-paths.ts';
+import { commandAndConfigTextsOf, variablesOf } from '../../catalog/plan/data/data-paths.ts';
 import { serversIn } from '../../catalog/plan/data/servers.ts';
 import { allContainers } from '../../catalog/plan/data/workload.ts';
 import type { Change } from './change.ts';

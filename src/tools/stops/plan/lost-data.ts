@@ -4,6 +4,7 @@ import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import {
+  checkAdvice,
   locationText,
   mountAdvice,
   type DataOutside,
@@ -13,18 +14,17 @@ import type { StopCheck } from './stop-facts.ts';
 export const dataNotOnPvc: StopCheck = ({ pod, outside }) => {
   if (!outside || !hasFiles(pod, outside)) return undefined;
   return {
-    message: `pod ${nameOf(pod)} ${outside.isCertain ? 'loses' : 'probably loses'} its data when it stops, because ${whereText(outside)}`,
+    message: `pod ${nameOf(pod)} ${outside.isCertain ? 'loses' : 'probably loses'} its data when it stops, because ${locationText(outside)}`,
     action: correctionOf(outside),
     isGuess: !outside.isCertain,
   };
 };
 
-export const whereText = ({ directory, server }: DataOutside) => locationText(directory, server);
-
 /** The order matters, because the new mount replaces the pod. */
-export function correctionOf({ directory, server }: DataOutside): string {
-  const advice = mountAdvice(directory, server);
-  return `take a dump of ${server.database.name} first, then ${advice[0]!.toLowerCase()}${advice.slice(1, -1)}, and load the dump`;
+export function correctionOf(outside: DataOutside): string {
+  const steps = `take a dump of ${outside.server.database.name} first, then ${mountAdvice(outside)}, and load the dump`;
+  const check = checkAdvice(outside);
+  return check ? `${check}; if that is not on a PVC, ${steps}` : steps;
 }
 
 /** A server may also run as a sidecar, which is an init container. */

@@ -3,8 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import type { DataOutside } from '../../catalog/plan/data/data-outside.ts';
-import { whereText } from './lost-data.ts';
+import { locationText, type DataOutside } from '../../catalog/plan/data/data-outside.ts';
 import { reasonsAgainstStop, type StopReason } from './stop-reasons.ts';
 
 export interface PodWithDataOutside {
@@ -36,7 +35,7 @@ export function stopLossesOf(found: readonly PodWithDataOutside[]): StopLosses {
     const { pod, outside, isAccepted, isConfirmed = false } = finding;
     const [reason] = reasonsAgainstStop({ pod, outside }, ['data-not-on-pvc']);
     if (!reason || (reason.isGuess && isAccepted)) continue;
-    const key = `${namespaceOf(pod)} ${outside.isCertain} ${isConfirmed} ${whereText(outside)}`;
+    const key = `${namespaceOf(pod)} ${outside.isCertain} ${isConfirmed} ${locationText(outside)}`;
     append(alike, key, { finding, reason });
   }
   const losses: string[] = [];

@@ -4,12 +4,8 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { ownDisksOf } from '../../../catalog/plan/data/data-directories.ts';
 import { dataOutsidePvc, locationText } from '../../../catalog/plan/data/data-outside.ts';
-import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
-import {
-  hasKnownImage,
-  serversIn,
-  type DatabaseContainer,
-} from '../../../catalog/plan/data/servers.ts';
+import { mustHaveFiles } from '../../../catalog/plan/data/persistence.ts';
+import { serversIn, type DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
 import {
   podWorkloadOf,
   type KnownObjects,
@@ -29,7 +25,7 @@ export function emptyDatabaseText(
   object: KubernetesObject,
   stored: BackedUpData,
 ): string | undefined {
-  const servers = serversIn(podWorkloadOf(object), stored.known).filter(hasKnownImage);
+  const servers = serversIn(podWorkloadOf(object), stored.known);
   return servers.flatMap((server) => emptyServerText(server, stored) ?? [])[0];
 }
 
@@ -47,13 +43,12 @@ export function emptyVolumesText(
 }
 
 function emptyServerText(server: DatabaseContainer, stored: BackedUpData): string | undefined {
-  const { files, name } = server.database;
-  if (!files?.alwaysWrites || files.noneIf?.test(settingsText(server))) return undefined;
+  if (!mustHaveFiles(server)) return undefined;
   const names = emptyClaimsText(ownDisksOf(server), server.workload, stored);
   if (!names) return undefined;
   const outside = dataOutsidePvc(server);
-  const cause = outside ? `. ${locationText(outside.directory, server)}` : '';
-  return `the backup has no file of PVC ${names}, so the copy of ${name} has started with an empty database${cause}`;
+  const cause = outside ? `. ${locationText(outside)}` : '';
+  return `the backup has no file of PVC ${names}, so the copy of ${server.database.name} has started with an empty database${cause}`;
 }
 
 /** The names of the PVCs, if all of them are known to be empty. */

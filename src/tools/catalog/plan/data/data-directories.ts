@@ -2,7 +2,9 @@
 import type { Container, VolumeMount } from '../../../../core/api/generated/types.ts';
 import { unmountedClaimTemplates } from '../../../../core/api/ordinal/unmounted-templates.ts';
 import { databaseOf } from '../catalog.ts';
-import { defaultDataDirectoryOf, imageFamilyOf, imageVolumeOf } from '../families.ts';
+import type { FurtherFiles } from '../database.ts';
+import { imageFamilyOf, imageVolumesOf, latestLayoutOf } from '../families.ts';
+import { sourcesOfVolume, withSecrets, type ContainerInVersion } from './container-settings.ts';
 import {
   dataPathsOf,
   isDataSetting,
@@ -12,17 +14,17 @@ import {
   directoryTextsOf,
   valueOfOption,
   variablesOf,
+  usualDirectoryOf,
   withSubPaths,
-  type ContainerInVersion,
 } from './data-paths.ts';
+import { hasKnownFiles } from './hidden-settings.ts';
 import { namedConfigOf } from './named-config.ts';
-import { startsServerDirectly } from './server-commands.ts';
+import { commandLineOf, startsServerDirectly } from './server-commands.ts';
 import { hasKnownImage, type DatabaseContainer } from './servers.ts';
 import {
   allContainers,
   mountsOf,
   containersOn,
-  objectInNamespaceOf,
   type PvcVolume,
   type Workload,
 } from './workload.ts';
@@ -53,11 +55,16 @@ export interface Directory extends PathLocation {
    * What the directory holds, for messages: `files`, or a part of them such as `write-ahead log`.
    */
   readonly content: string;
-  /** In the container. */
+  /** In the container. If a Secret names it, this is `SECRET_PATH`. */
   readonly path: string;
   /** Only the names of settings or volumes suggest that the server has its data there. */
   readonly isGuess?: true;
+  /** The path is that of the newest version, whose volume belongs at `mountPath`. */
+  readonly ofLatest?: { readonly mountPath: string | undefined };
 }
+
+/** Takes the place of a path in messages and reports. */
+export const SECRET_PATH = 'the directory that a Secret names';
 
 export const outlivesPod = ({ storage }: PathLocation) =>
   ['pvc', 'hostPath', 'nfs', 'other'].includes(storage);
@@ -78,16 +85,16 @@ export function locateContainerPath(
   { container, workload, application }: ContainerInVersion,
 ): PathLocation {
   const database = databaseOf(container);
-  const declared = database && imageVolumeOf(container.image, database);
   // The runtime mounts the image's VOLUME on top of a mount of a parent directory. A mount at the
   // VOLUME's own path replaces it.
-  const isDeclared =
-    declared !== undefined &&
-    isBelow(path, declared) &&
-    !container.volumeMounts?.some(
-      ({ mountPath }) => isBelow(path, mountPath) && isBelow(mountPath, declared),
-    );
-  if (isDeclared) return { storage: 'image', source: declared };
+  const declared = (database ? imageVolumesOf(container.image, database) : []).find(
+    (volume) =>
+      isBelow(path, volume) &&
+      !container.volumeMounts?.some(
+        ({ mountPath }) => isBelow(path, mountPath) && isBelow(mountPath, volume),
+      ),
+  );
+  if (declared) return { storage: 'image', source: declared };
   const place = volumePathOf(withSubPaths(container, workload, application), path);
   if (!place) return { storage: 'container' };
   return { ...locateVolume(place.volume, workload), inner: place.path };
@@ -98,25 +105,56 @@ export function locateContainerPath(
  * that stores no data.
  */
 export function directoriesOf(server: DatabaseContainer): Directory[] {
+  const shown = new Set(directoriesIn(server).map(({ path, inner }) => `${path} ${inner}`));
+  return directoriesIn(withSecrets(server)).map(({ inner, ...directory }) => {
+    if (shown.has(`${directory.path} ${inner}`)) return { ...directory, ...(inner && { inner }) };
+    return isWrittenOut(directory.path, server) ? directory : { ...directory, path: SECRET_PATH };
+  });
+}
+
+/** Whether a path is known without any Secret. */
+function isWrittenOut(path: string, server: DatabaseContainer): boolean {
+  const { directories = {}, inOtherRole } = server.database.files ?? {};
+  const known = [...Object.values(directories), inOtherRole?.directory, usualDirectoryOf(server)];
+  return known.includes(path) || namesPath(settingsText(server), path);
+}
+
+function directoriesIn(server: DatabaseContainer): Directory[] {
   const { files } = server.database;
   const settings = settingsText(server);
   if (files?.noneIf?.test(settings)) return [];
   if (!hasKnownImage(server)) return directoriesOfUnknownImage(server);
   const main = dataDirectoryOf(server, settings);
   if (!main && !hasPvc(server)) return [];
-  const further = (files?.further ?? []).flatMap(({ content, setting }) => {
-    const path = valueOfOption(setting, [settings]);
-    return path ? { content, path, ...locateContainerPath(path, server) } : [];
+  const further = (files?.further ?? []).flatMap((part) => {
+    const path = valueOfOption(part.setting, [settings]) ?? generatedPathOf(part, server);
+    return path ? { content: part.content, path, ...locateContainerPath(path, server) } : [];
   });
   if (!main) return further;
   const parts = mountedParts(main, server);
   return parts ? [...parts, ...further] : [main, ...further, ...mountedInside(main, server)];
 }
 
+/** Undefined if the entrypoint does not run, or finds a configuration file of the user. */
+function generatedPathOf({ generated }: FurtherFiles, server: DatabaseContainer) {
+  const { container, database, workload } = server;
+  if (!generated || imageFamilyOf(container.image, database) !== 'official') return undefined;
+  if (container.command && !commandLineOf(server).includes('entrypoint')) return undefined;
+  const isMounted = ({ name, mountPath }: VolumeMount) =>
+    isBelow(generated.file, mountPath) &&
+    // Only in an emptyDir that no other container fills is the file sure to be missing.
+    (locateVolume(name, workload).storage !== 'emptyDir' ||
+      allContainers(workload).some(
+        (other) => other !== container && other.volumeMounts?.some((mount) => mount.name === name),
+      ));
+  const hasOtherFile = /\.cfg\b|CONF_DIR=|ZOOCFG/.test(settingsText(server));
+  return hasOtherFile || container.volumeMounts?.some(isMounted) ? undefined : generated.directory;
+}
+
 /** Only the command tells where such a server has its files, and its image may differ from ours. */
 function directoriesOfUnknownImage(server: DatabaseContainer): Directory[] {
   const option = server.database.files?.option;
-  if (!option || server.recognizedBy !== 'command' || !hasOwnPvc(server)) return [];
+  if (!option || server.recognizedBy === 'mount' || !hasOwnPvc(server)) return [];
   const path = valueOfOption(option, directoryTextsOf(server));
   return path === undefined ? [] : [{ ...filesAt(path, server), isGuess: true }];
 }
@@ -181,11 +219,22 @@ function dataDirectoryOf(server: DatabaseContainer, settings: string): Directory
   const path = backendOf(server, 'directory') ?? certainPathOf(server, settings);
   const likely = path === undefined ? likelyDirectoryOf(server) : undefined;
   const directory: Directory | undefined =
-    path === undefined ? likely && { ...likely, isGuess: true } : filesAt(path, server);
+    path === undefined ? likely && { ...likely, isGuess: true } : filesOfVersion(path, server);
   // A container with a custom command and no volume may be using the database image only as a
   // client.
   const mayBeClient = container.command && workload.disks.length === 0;
   return mayBeClient && directory?.volume === undefined ? undefined : directory;
+}
+
+/** With a tag such as `latest`, a default directory is probably that of the newest version. */
+function filesOfVersion(path: string, server: DatabaseContainer): Directory {
+  const older = filesAt(path, server);
+  const { directory = path, volume } =
+    latestLayoutOf(server.container.image, server.database) ?? {};
+  const isDefault = path === usualDirectoryOf(server) && !namesPath(settingsText(server), path);
+  if (directory === path || !isDefault) return older;
+  const newest = { ...filesAt(directory, server), ofLatest: { mountPath: volume } };
+  return outlivesPod(older) ? { ...newest, isGuess: true } : newest;
 }
 
 /**
@@ -207,7 +256,7 @@ function certainPathOf(server: DatabaseContainer, settings: string): string | un
   const { database, container, workload, application } = server;
   const { option, variable } = database.files ?? {};
   const paths = dataPathsOf(container, workload, application);
-  const usual = defaultDataDirectoryOf(container.image, database);
+  const usual = usualDirectoryOf(server);
   const given =
     (option && valueOfOption(option, directoryTextsOf(server))) ??
     (variable && paths.get(variable));
@@ -233,7 +282,7 @@ function completeSettingsOf(server: DatabaseContainer): string | undefined {
   return isComplete ? [...texts, ...variables.values()].join('\n') : undefined;
 }
 
-const STARTS_WITH_FILE = /conf|\.cnf|(?<!entrypoint)\.sh\b/;
+const STARTS_WITH_FILE = /conf(?!igsvr)|\.cnf|(?<!entrypoint)\.sh\b/;
 const SETTINGS_FOLDER = /conf|\.cnf|^\/etc\/my/;
 
 /**
@@ -241,20 +290,18 @@ const SETTINGS_FOLDER = /conf|\.cnf|^\/etc\/my/;
  * unknown form or is not in the manifests.
  */
 export function mayBeRedirected(server: DatabaseContainer, settings: string, usual = ''): boolean {
-  const { container, workload, application } = server;
+  const { container, workload } = server;
   const { command = [], args = [], volumeMounts = [], workingDir } = container;
   if (workingDir) return true;
   const complete = completeSettingsOf(server);
   const line = [...command, ...args].join(' ');
   const mayReadMore = complete === undefined || /[$<]/.test(line);
   if (mayReadMore && STARTS_WITH_FILE.test(line)) return true;
-  return volumeMounts.some(({ name, mountPath }) => {
-    const { secret, projected, configMap } =
-      workload.pod.volumes?.find((volume) => volume.name === name) ?? {};
-    const isMissing =
-      configMap && !objectInNamespaceOf(application, workload, ['ConfigMap', configMap.name]);
-    if (secret || projected || configMap)
-      return Boolean(secret ?? projected ?? isMissing) && SETTINGS_FOLDER.test(mountPath);
+  return volumeMounts.some((mount) => {
+    const { name, mountPath } = mount;
+    const volume = workload.pod.volumes?.find((candidate) => candidate.name === name);
+    if (volume && (volume.projected ?? sourcesOfVolume(volume).length > 0))
+      return !hasKnownFiles(mount, server) && SETTINGS_FOLDER.test(mountPath);
     const isElsewhere = !isBelow(usual, mountPath) && outlivesPod(locateVolume(name, workload));
     return isElsewhere && namesPath(complete ?? settings, mountPath);
   });
@@ -292,7 +339,7 @@ function usualVolumeOf(server: DatabaseContainer): Directory | undefined {
     !readOnly &&
     (/data|storage/.test(`${name}/${mountPath}`) ||
       database.protocol?.dataPath?.test(mountPath) === true);
-  return [defaultDataDirectoryOf(container.image, database) ?? [], mountPathsOf(container, isUsual)]
+  return [usualDirectoryOf(server) ?? [], mountPathsOf(container, isUsual)]
     .flat()
     .map((path) => filesAt(path, server))
     .find(({ storage }) => ['hostPath', 'nfs', 'ephemeral'].includes(storage));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { CATALOG } from '../catalog.ts';
-import { dataOutsidePvc } from './data-outside.ts';
+import { checkAdvice, dataOutsidePvc, locationText, mountAdvice } from './data-outside.ts';
 import { configAt, serversOf, type ServerParts } from './servers.fixture.ts';
 
 const PGDATA = '/var/lib/postgresql/data';
@@ -66,8 +66,43 @@ test.for<[string, string, ServerParts, string]>([
   [
     'a Secret with PGDATA',
     'postgres:17',
-    { ...fromSecret, known: { 'Secret/login': { PGDATA: '' } } },
-    `guess ${PGDATA}`,
+    { ...fromSecret, known: { 'Secret/login': { PGDATA: btoa('/mnt/db') } } },
+    'sound',
+  ],
+  [
+    'a Secret with another PGDATA',
+    'postgres:17',
+    { ...fromSecret, known: { 'Secret/login': { PGDATA: btoa('/srv/db') } } },
+    'certain the directory that a Secret names',
+  ],
+  [
+    'a password that looks like a path',
+    'postgres:17',
+    { ...fromSecret, mountPath: PGDATA, known: { 'Secret/login': { DB_PASSWORD: btoa('/x9') } } },
+    'sound',
+  ],
+  ['the advised mount', 'dhi.io/postgres:17', { mountPath: '/var/lib/postgresql' }, 'sound'],
+  [
+    'the official mount',
+    'dhi.io/postgres:17',
+    { mountPath: PGDATA },
+    'certain /var/lib/postgresql/17/data',
+  ],
+  ['the mount of 18', 'postgres:latest', { mountPath: '/var/lib/postgresql' }, 'sound'],
+  [
+    'the mount of 17',
+    'postgres:latest',
+    { mountPath: PGDATA },
+    'guess /var/lib/postgresql/18/docker',
+  ],
+  ['the mount of neither', 'postgres', WRONG, 'certain /var/lib/postgresql/18/docker'],
+  ['its indexes', 'couchdb:3.5.1-nouveau', { mountPath: '/opt/nouveau/data' }, 'sound'],
+  ['one PVC', 'zookeeper:3.9', { mountPath: '/data' }, 'certain /datalog'],
+  [
+    'its log on that PVC',
+    'zookeeper:3.9',
+    { mountPath: '/data', container: { env: [{ name: 'ZOO_DATA_LOG_DIR', value: '/data/log' }] } },
+    'sound',
   ],
   ['an unknown Secret', 'postgres:17', fromSecret, `guess ${PGDATA}`],
   [
@@ -185,7 +220,6 @@ test.for([
   ['scylladb/scylla:6.2', '/var/lib/scylla'],
   ['redpandadata/redpanda:v25.1.1', '/var/lib/redpanda/data'],
   ['apache/kvrocks:2.12.0', '/var/lib/kvrocks'],
-  ['zookeeper:3.9', '/data'],
   ['eqalpha/keydb:latest', '/data'],
   ['docker.dragonflydb.io/dragonflydb/dragonfly:v1.30.0', '/data'],
 ])('%s keeps its files in %s', ([image = '', mountPath = '']) => {
@@ -225,4 +259,16 @@ test('Cassandra may have one PVC for its tables and another for its commit log',
   };
   expect(answer('cassandra:5', { ...tables, ...log })).toBe('sound');
   expect(answer('cassandra:5', tables)).toBe('certain /var/lib/cassandra/commitlog');
+});
+
+test('each directory names its source, and each source has a directory', () => {
+  for (const { name, files: { directories = {}, sources = {} } = {} } of CATALOG)
+    expect(Object.keys(sources).toSorted(), name).toEqual(Object.keys(directories).toSorted());
+});
+
+test('the path of postgres:latest is a guess, even where the loss is certain', () => {
+  const outside = dataOutsidePvc(serversOf('postgres:latest', WRONG)[0]!)!;
+  expect(locationText(outside)).toMatch(/^PostgreSQL probably keeps/);
+  expect(checkAdvice(outside)).toContain('SHOW data_directory');
+  expect(mountAdvice(outside)).toBe('mount the PVC at /var/lib/postgresql');
 });

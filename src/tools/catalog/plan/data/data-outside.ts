@@ -1,6 +1,7 @@
 // Finds a database that has a PVC, but keeps its files where they are lost with its pod.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { imageFamilyOf } from '../families.ts';
+import { withSecrets } from './container-settings.ts';
 import {
   directoriesOffPvc,
   hasOwnPvc,
@@ -9,10 +10,11 @@ import {
   outlivesPod,
   type Directory,
 } from './data-directories.ts';
-import { settingsText, volumePathOf } from './data-paths.ts';
+import { isBelow, settingsText, volumePathOf } from './data-paths.ts';
 import { hasHiddenSettings } from './hidden-settings.ts';
-import { startsServerDirectly } from './server-commands.ts';
+import { commandLineOf, startsServerDirectly } from './server-commands.ts';
 import type { DatabaseContainer } from './servers.ts';
+import { allContainers } from './workload.ts';
 
 /**
  * The prefix of the annotation that accepts a finding of `lint`. The name of a rule follows it, and
@@ -45,21 +47,29 @@ export function dataOutsidePvc(server: DatabaseContainer, runtime = ''): DataOut
   if (server.workload.disks.length === 0) return undefined;
   const directory = directoriesOffPvc(server).find((candidate) => !outlivesPod(candidate));
   if (!directory) return undefined;
-  const dependsOnRuntime = coveredVolumeOf(directory, server) !== undefined;
-  const isCertain =
-    hasOwnPvc(server) &&
-    !isGuess(directory, server) &&
-    !PLAIN_PROCESS.test(runtime) &&
-    (!dependsOnRuntime || COVERS_MOUNTS.test(runtime));
+  const isCertain = hasOwnPvc(server) && !isGuess(directory, server, runtime);
   return { server, directory, isCertain };
 }
 
-function isGuess(directory: Directory, server: DatabaseContainer): boolean {
+/** Whether the directory may be on a lasting volume after all, or may not be the server's. */
+export function isGuess(directory: Directory, given: DatabaseContainer, runtime = ''): boolean {
+  const server = withSecrets(given);
   if (directory.isGuess || !startsServerDirectly(server) || hasHiddenSettings(server)) return true;
+  if (PLAIN_PROCESS.test(runtime) || mayBeLinked(directory, server)) return true;
+  if (coveredVolumeOf(directory, server) !== undefined && !COVERS_MOUNTS.test(runtime)) return true;
   const { container, database } = server;
   // Only an official image with its own entrypoint is known to obey the setting that names a path.
   const isStock = !container.command && imageFamilyOf(container.image, database) === 'official';
   return !isStock && mayBeRedirected(server, settingsText(server), directory.path);
+}
+
+/** A command of the pod creates a symbolic link on the way to the directory. */
+function mayBeLinked({ path }: Directory, { workload }: DatabaseContainer): boolean {
+  return allContainers(workload).some((container) =>
+    [...commandLineOf({ container }).matchAll(/\bln +-\w*s\w* +\S+ +["']?(\/[\w./-]+)/g)].some(
+      ([, link = '']) => isBelow(path, link),
+    ),
+  );
 }
 
 /** The pod's volume that would have the directory, if the image did not declare a volume there. */
@@ -78,21 +88,39 @@ function placeText(directory: Directory, server: DatabaseContainer): string {
 }
 
 /** Such as `PostgreSQL keeps its files in /var/lib/postgresql/data, on an emptyDir`. */
-export const locationText = (directory: Directory, server: DatabaseContainer) =>
-  `${server.database.name} keeps its ${directory.content} in ${directory.path}, ${placeText(directory, server)}`;
-
-export function lossText({ content }: Directory, server: DatabaseContainer): string {
-  const isAll = content === 'files';
-  const backups = hasPvc(server) ? `, and backups of the PVC lack ${isAll ? 'them' : 'it'}` : '';
-  return `${isAll ? 'The files are' : 'It is'} lost with the pod${backups}.`;
+export function locationText({ directory, server, isCertain }: DataOutside): string {
+  const verb = isCertain && !directory.ofLatest ? 'keeps' : 'probably keeps';
+  return `${server.database.name} ${verb} its ${directory.content} in ${directory.path}, ${placeText(directory, server)}`;
 }
 
-export function mountAdvice(directory: Directory, { workload }: DatabaseContainer): string {
-  const { content, path, storage, source } = directory;
+export function lossText({ directory, server, isCertain }: DataOutside): string {
+  const isAll = directory.content === 'files';
+  const backups = hasPvc(server) ? `, and backups of the PVC lack ${isAll ? 'them' : 'it'}` : '';
+  return `${isAll ? 'The files are' : 'It is'} ${isCertain ? '' : 'then '}lost with the pod${backups}.`;
+}
+
+/** The shell patterns for the names of the files in one of the server's directories. */
+export function fileNamesOf({ directory: { content }, server }: DataOutside) {
+  const { names, further } = server.database.files ?? {};
+  return content === 'files' ? names : further?.find((part) => part.content === content)?.names;
+}
+
+/** How to see where the server writes, as a clause. Undefined if the path is not a guess. */
+export function checkAdvice(outside: DataOutside): string | undefined {
+  const { directory, server, isCertain } = outside;
+  if (isCertain && !directory.ofLatest) return undefined;
+  const query = directory.content === 'files' ? server.database.files?.query : undefined;
+  const [name] = fileNamesOf(outside) ?? [];
+  const search = `\`find / ${name ? `-name '${name}'` : '-xdev -type f -mmin -60'}\` in its container`;
+  return `see where the server writes, with ${query ? `the query \`${query}\`` : search}`;
+}
+
+export function mountAdvice({ directory, server }: DataOutside): string {
+  const { content, path, storage, source, ofLatest } = directory;
   if (content !== 'files')
-    return `Keep the ${content} on the PVC of the data, or mount another PVC at ${path}.`;
-  const mountPath = storage === 'image' ? source : path;
-  return workload.disks.length > 0
-    ? `Mount the PVC at ${mountPath}.`
-    : `Switch persistence on, or mount a PVC at ${mountPath}.`;
+    return `keep the ${content} on the PVC of the data, or mount another PVC at ${path}`;
+  const mountPath = ofLatest?.mountPath ?? (storage === 'image' ? source : path);
+  return server.workload.disks.length > 0
+    ? `mount the PVC at ${mountPath}`
+    : `switch persistence on, or mount a PVC at ${mountPath}`;
 }

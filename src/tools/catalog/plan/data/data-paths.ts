@@ -1,17 +1,11 @@
 // Finds the settings that tell a container where its data is, and the volume that has such a path.
-import type { ConfigMap, Container } from '../../../../core/api/generated/types.ts';
+import type { Container } from '../../../../core/api/generated/types.ts';
 import { databaseOf } from '../catalog.ts';
 import type { Database } from '../database.ts';
 import { defaultDataDirectoryOf, imageFamilyOf } from '../families.ts';
+import { settingsOf, withVariables, type ContainerInVersion } from './container-settings.ts';
 import { namedConfigOf, withoutComments } from './named-config.ts';
-import { objectInNamespaceOf, type KnownObjects, type Workload } from './workload.ts';
-
-/** A container in one version of the application. */
-export interface ContainerInVersion {
-  readonly container: Container;
-  readonly workload: Workload;
-  readonly application: KnownObjects;
-}
+import type { KnownObjects, Workload } from './workload.ts';
 
 export interface VolumePath {
   readonly volume: string;
@@ -22,7 +16,7 @@ export interface VolumePath {
 const ABOUT_DATA = /data|storage|store|db/i;
 const ABOUT_FILES = /dir|path|home|root|folder/i;
 const ABOUT_OTHER_FILES =
-  /log(?!in)|te?mp|cache|conf|cert|tls|ssl|plugin|sock|pid|backup|script|provision|init|_file$|^path$/i;
+  /log(?!in)|te?mp|cache|conf|cert|tls|ssl|plugin|sock|pid|backup|script|provision|init|_file$|passw|secret|token|_key$|^path$/i;
 /** In `chown "$PGDATA" /run` and `chown /var/data /run`, the word before the path sets nothing. */
 const SETTING_START = String.raw`(?<![\w.$-])(?!(?<=/)[\w.-]+["']?[ \t]+["']?/)`;
 /** `--dir=/data`, `--dir /data`, `dir: "/data"` and `dir = /data`. */
@@ -84,11 +78,20 @@ export function dataPathsOf(container: Container, workload: Workload, applicatio
   );
   // The charts of other families move the directory with variables of their own.
   const isOfficial = database && imageFamilyOf(container.image, database) === 'official';
-  const directory = isOfficial && defaultDataDirectoryOf(container.image, database);
+  const directory = isOfficial && usualDirectoryOf({ container, workload, application, database });
   const variable = database?.files?.variable;
   const isMoved = variable ? paths.has(variable) : [...paths.keys()].some(isDataSetting);
   if (directory && !isMoved) paths.set(variable ?? DATA_DIRECTORY, directory);
   return paths;
+}
+
+/** Where the files are, in the role of this server, unless a setting names their directory. */
+export function usualDirectoryOf(server: ContainerInVersion & { readonly database: Database }) {
+  const { container, database } = server;
+  const usual = defaultDataDirectoryOf(container.image, database);
+  const role = database.files?.inOtherRole;
+  if (!usual || !role || imageFamilyOf(container.image, database) === 'Bitnami') return usual;
+  return role.when.test(settingsText(server)) ? role.directory : usual;
 }
 
 export const DATA_DIRECTORY = 'the data directory';
@@ -133,27 +136,23 @@ export function valueOfOption(option: RegExp, texts: readonly string[]): string 
 export function withSubPaths(container: Container, workload: Workload, application: KnownObjects) {
   const variables = variablesOf(container, workload, application);
   const volumeMounts = (container.volumeMounts ?? []).map((mount) => {
-    const subPathExpr = mount.subPathExpr?.replaceAll(
-      /\$\(([\w.-]+)\)/g,
-      (all, name: string) => variables.get(name) || all,
-    );
+    const subPathExpr =
+      mount.subPathExpr &&
+      withVariables(mount.subPathExpr, (name) => variables.get(name) || undefined);
     return subPathExpr === undefined ? mount : { ...mount, subPathExpr };
   });
   return { ...container, volumeMounts };
 }
 
-/**
- * The container's command line, and the files of the ConfigMaps that it mounts, without comments.
- */
+/** The files that the container mounts, and last its command line, without comments. */
 export function commandAndConfigTextsOf(
   container: Container,
   workload: Workload,
   application: KnownObjects,
 ) {
-  const { command = [], args = [], volumeMounts = [] } = container;
-  const files = (workload.pod.volumes ?? [])
-    .filter((volume) => volumeMounts.some(({ name }) => name === volume.name))
-    .flatMap(({ configMap }) => Object.values(dataOf(configMap?.name, workload, application)));
+  const { command = [], args = [] } = container;
+  const mounted = settingsOf({ container, workload, application }).files;
+  const files = mounted.flatMap(({ value }) => value ?? []);
   return [...files, [...command, ...args].join(' ')].map(withoutComments);
 }
 
@@ -176,26 +175,8 @@ export function settingsText({ container, workload, application }: ContainerInVe
   ].join('\n');
 }
 
+/** An unknown value is empty. */
 export function variablesOf(container: Container, workload: Workload, application: KnownObjects) {
-  const variables = new Map<string, string>();
-  for (const { prefix = '', configMapRef } of container.envFrom ?? []) {
-    const entries = Object.entries(dataOf(configMapRef?.name, workload, application));
-    for (const [key, value] of entries) variables.set(`${prefix}${key}`, value);
-  }
-  for (const { name, value, valueFrom } of container.env ?? []) {
-    const source = valueFrom?.configMapKeyRef;
-    const text = value ?? dataOf(source?.name, workload, application)[source?.key ?? ''] ?? '';
-    const expanded = text.replaceAll(
-      /\$\((\w+)\)/g,
-      (all, variable: string) => variables.get(variable) ?? all,
-    );
-    variables.set(name, expanded.slice(0, PATH_LENGTH_MAX));
-  }
-  return variables;
+  const { variables } = settingsOf({ container, workload, application });
+  return new Map(variables.map(({ name, value = '' }) => [name, value]));
 }
-
-/** Linux's PATH_MAX. It also stops the exponential expansion of nested variables. */
-const PATH_LENGTH_MAX = 4096;
-
-const dataOf = (name: string | undefined, workload: Workload, application: KnownObjects) =>
-  objectInNamespaceOf<ConfigMap>(application, workload, ['ConfigMap', name])?.data ?? {};

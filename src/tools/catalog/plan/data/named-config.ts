@@ -1,40 +1,21 @@
 // Finds the configuration files that a command names. Redis and its relatives read no others, and
 // the file of Sentinel, which is often in the same ConfigMap, has a `dir` of its own.
-import type { ConfigMap, Container } from '../../../../core/api/generated/types.ts';
+import type { Container } from '../../../../core/api/generated/types.ts';
 import { databaseOf } from '../catalog.ts';
+import {
+  settingsOf,
+  type ContainerInVersion,
+  type ContainerSettings,
+} from './container-settings.ts';
 import { commandLineOf } from './server-commands.ts';
-import { objectInNamespaceOf, type KnownObjects, type Workload } from './workload.ts';
-
-interface Reader {
-  readonly container: Container;
-  readonly workload: Workload;
-  readonly application: KnownObjects;
-}
 
 export const withoutComments = (text: string) => text.replaceAll(/^[ \t]*#.*/gm, '');
-
-/** The files of the known ConfigMaps, by the paths at which the container sees them. */
-export function mountedFilesOf({ container, workload, application }: Reader): Map<string, string> {
-  const files = new Map<string, string>();
-  for (const { name, mountPath, subPath } of container.volumeMounts ?? []) {
-    const source = workload.pod.volumes?.find((volume) => volume.name === name)?.configMap;
-    if (!source) continue;
-    const { data = {} } =
-      objectInNamespaceOf<ConfigMap>(application, workload, ['ConfigMap', source.name]) ?? {};
-    const items = source.items ?? Object.keys(data).map((key) => ({ key, path: key }));
-    for (const { key, path } of items) {
-      const text = data[key];
-      if (text === undefined) continue;
-      if (!subPath) files.set(`${mountPath.replace(/\/$/, '')}/${path}`, text);
-      else if (subPath === path) files.set(mountPath, text);
-    }
-  }
-  return files;
-}
 
 export interface NamedConfig {
   /** The named scripts and files with their includes, and last the command line. */
   readonly texts: readonly string[];
+  /** The paths of those scripts and files. */
+  readonly paths: readonly string[];
   /** False if a script or a configuration file is named that the known objects do not have. */
   readonly isComplete: boolean;
 }
@@ -42,27 +23,33 @@ export interface NamedConfig {
 const SENTINEL_FILE = /sentinel[^/]*\.conf$/;
 const SCRIPT_OR_CONFIG = /\.conf$|(?<!entrypoint)\.sh$/;
 
-export function namedConfigOf(reader: Reader): NamedConfig {
-  const { container } = reader;
-  const line = withoutComments(commandLineOf(reader));
-  const files = mountedFilesOf(reader);
+/** The settings of the server itself, without those of a Sentinel that its script starts too. */
+export const namedConfigOf = (server: ContainerInVersion) =>
+  namedFilesOf(server.container, settingsOf(server), SENTINEL_FILE);
+
+export function namedFilesOf(
+  container: Container,
+  { variables, files }: ContainerSettings,
+  skipped?: RegExp,
+): NamedConfig {
+  const line = withoutComments(commandLineOf({ container }));
   const ofImage = line === '' ? databaseOf(container)?.files?.defaultConfig : undefined;
-  const ofVariables = line.includes('$') ? (container.env ?? []).map(({ value }) => value) : [];
+  const ofVariables = line.includes('$') ? variables.map(({ value }) => value) : [];
   // A set also visits the words that are added while it is iterated.
   const words = new Set(wordsOf([line, ofImage, ...ofVariables].join(' ')));
   const texts = new Map<string, string>();
   let isComplete = true;
   for (const word of words) {
-    const named = [...files].filter(([path]) => isNamedBy(word, path));
+    const named = files.filter(({ path, value }) => value !== undefined && isNamedBy(word, path));
     if (named.length === 0 && SCRIPT_OR_CONFIG.test(word)) isComplete = false;
-    for (const [path, content] of named) {
-      if (SENTINEL_FILE.test(path) || texts.has(path)) continue;
-      const text = withoutComments(content);
+    for (const { path, value = '' } of named) {
+      if (skipped?.test(path) || texts.has(path)) continue;
+      const text = withoutComments(value);
       texts.set(path, text);
       for (const inner of wordsOf(text)) words.add(inner);
     }
   }
-  return { texts: [...texts.values(), line], isComplete };
+  return { texts: [...texts.values(), line], paths: [...texts.keys()], isComplete };
 }
 
 const wordsOf = (text: string) =>

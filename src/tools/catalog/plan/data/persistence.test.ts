@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { keepsWritesInMemory } from './persistence.ts';
+import { keepsWritesInMemory, mustHaveFiles, savesOnPvc } from './persistence.ts';
 import { configAt, serverOf, type ServerParts } from './servers.fixture.ts';
 
 const args = (...words: string[]) => ({ container: { args: words } });
@@ -39,4 +39,27 @@ test.for<[string, string, ServerParts, boolean]>([
   ['postgres:17', 'its defaults', {}, false],
 ])('whether %s with %s is known to have unsaved writes', ([image, , parts, expected]) => {
   expect(keepsWritesInMemory(serverOf(image, { mountPath: '/data', ...parts }))).toBe(expected);
+});
+
+test.for<[string, string, ServerParts, string?]>([
+  ['redis:7', 'its defaults', {}],
+  ['redis:7', 'the option on', args('--appendonly', 'yes'), 'certainly'],
+  ['redis:7', 'the option on in its file', withFile('appendonly yes'), 'certainly'],
+  ['redis:7', 'the option on in an unused file', configAt('/conf', { a: 'appendonly yes' })],
+  ['redis:7', 'a variable that it ignores', { container: aofEnabled('yes') }],
+  ['redis:7', 'a script', args('sh', '-c', 'a && redis-server --appendonly yes'), 'probably'],
+  ['postgres:17', 'its defaults', {}, 'certainly'],
+])('whether %s with %s must have files', ([image, , parts, expected]) => {
+  expect(mustHaveFiles(serverOf(image, { mountPath: '/data', ...parts }))).toBe(expected);
+});
+
+test.for<[object, string, boolean]>([
+  [{ ports: [{ containerPort: 6379 }] }, '/data', true],
+  [{ ports: [{ containerPort: 6379 }] }, '/store', false],
+  [{ command: ['redis-server'] }, '/data', true],
+  [{ command: ['redis-server'] }, '/store', false],
+  [{ command: ['redis-server', '--dir', '/store'] }, '/store', true],
+  [{ command: ['redis-server', '--dir', '/store'] }, '/data', false],
+])('whether an unknown image with %j saves on a PVC at %s', ([container, mountPath, expected]) => {
+  expect(savesOnPvc(serverOf('shop/sessions:1', { container, mountPath }))).toBe(expected);
 });

@@ -45,7 +45,7 @@ export function runsOtherProgram(candidate: Candidate): boolean {
   return isOneCommand || !(namesServer(database, rest) || HANDS_OVER.test(rest));
 }
 
-function isSentinel(container: Container): boolean {
+export function isSentinel(container: Container): boolean {
   const { ports = [] } = container;
   if (imageNameOf(container).endsWith('-sentinel')) return true;
   return ports.length > 0 && ports.every(({ containerPort }) => containerPort === SENTINEL_PORT);

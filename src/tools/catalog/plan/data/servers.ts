@@ -2,8 +2,14 @@
 import type { Container, PodSpec } from '../../../../core/api/generated/types.ts';
 import { CATALOG, catalogEntryOf, DATABASE_OF_WORKLOAD, databaseOf } from '../catalog.ts';
 import type { Database } from '../database.ts';
-import { COMPANION_NAME_PATTERN, imageNameOf, PROXY_NAME_PATTERN } from '../image.ts';
-import type { ContainerInVersion } from './data-paths.ts';
+import { REDIS } from '../databases/redis.ts';
+import {
+  COMPANION_NAME_PATTERN,
+  imageNameOf,
+  LOOKALIKE_PROGRAMS,
+  PROXY_NAME_PATTERN,
+} from '../image.ts';
+import type { ContainerInVersion } from './container-settings.ts';
 import { commandLineOf, runsOtherProgram, startsServerDirectly } from './server-commands.ts';
 import type { KnownObjects, Workload } from './workload.ts';
 
@@ -11,7 +17,7 @@ export interface Server {
   readonly container: Container;
   readonly database: Database;
   /** The catalog's defaults, such as the data directory, hold only for an image that it knows. */
-  readonly recognizedBy: 'image' | 'command' | 'mount';
+  readonly recognizedBy: 'image' | 'command' | 'mount' | 'port';
 }
 
 export interface DatabaseContainer extends Server, ContainerInVersion {}
@@ -56,7 +62,12 @@ function recognize(container: Container): Server | undefined {
   const ofMount = WITH_PROTOCOL.find(({ protocol }) =>
     container.volumeMounts?.some(({ mountPath }) => protocol?.dataPath?.test(mountPath)),
   );
-  return ofMount && { container, database: ofMount, recognizedBy: 'mount' };
+  if (ofMount) return { container, database: ofMount, recognizedBy: 'mount' };
+  // Only Redis needs this, because it may have no file by which a look at its volume would find it.
+  const ofPort = { container, database: REDIS, recognizedBy: 'port' } as const;
+  const isOtherProgram =
+    LOOKALIKE_PROGRAMS.test(imageNameOf(container)) || isCompanionName(container.name);
+  return hasServerPort(ofPort) && !isOtherProgram ? ofPort : undefined;
 }
 
 const isCompanionName = (name = '') =>

@@ -121,6 +121,8 @@ export const allContainers = ({ pod }: Workload) => [
 /** The objects that are known beside a workload, by `KIND/NAMESPACE/NAME` for built-in kinds. */
 export interface KnownObjects {
   readonly objects: ReadonlyMap<string, KubernetesObject>;
+  /** Set by `withSecrets`. */
+  readonly showsSecrets?: true;
 }
 
 /** An object of a built-in kind in the namespace of a workload. */

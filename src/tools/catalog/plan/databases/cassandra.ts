@@ -28,6 +28,13 @@ export const CASSANDRA = {
     names: ['CommitLog-*.log', '*-Data.db'],
     alwaysWrites: true,
     directories: { official: '/var/lib/cassandra', Bitnami: '/bitnami/cassandra/data' },
+    sources: {
+      official: ['docker-library/cassandra', 'Dockerfile.template'],
+      Bitnami: [
+        'bitnami/containers',
+        'bitnami/cassandra/5.0/debian-12/rootfs/opt/bitnami/scripts/cassandra-env.sh',
+      ],
+    },
     volume: '/var/lib/cassandra',
     subdirectories: { data: 'files', commitlog: 'commit log' },
     owner: { user: 999 },

@@ -10,6 +10,13 @@ export const CLICKHOUSE: Database = {
     names: ['status', 'uuid'],
     alwaysWrites: true,
     directories: { official: '/var/lib/clickhouse', Bitnami: '/bitnami/clickhouse/data' },
+    sources: {
+      official: ['ClickHouse/ClickHouse', 'docker/server/Dockerfile.ubuntu'],
+      Bitnami: [
+        'bitnami/containers',
+        'bitnami/clickhouse/25.3/debian-12/rootfs/opt/bitnami/scripts/clickhouse-env.sh',
+      ],
+    },
     volume: '/var/lib/clickhouse',
   },
   members: {

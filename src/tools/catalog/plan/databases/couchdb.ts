@@ -5,11 +5,16 @@ import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 export const COUCHDB: Database = {
   name: 'CouchDB',
   image: /^couchdb$/,
+  // Nouveau is its search server, whose indexes are in /opt/nouveau/data and can be rebuilt.
+  otherTags: /nouveau/,
   official: /^apache\//,
   files: {
     names: ['*.couch'],
     alwaysWrites: true,
     directories: { official: '/opt/couchdb/data' },
+    sources: {
+      official: ['apache/couchdb-docker', '3.5.1/Dockerfile'],
+    },
     volume: '/opt/couchdb/data',
   },
   versions: { digits: 1, opens: 'next', advice: STEPWISE_ADVICE },

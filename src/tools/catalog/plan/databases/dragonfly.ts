@@ -9,6 +9,9 @@ export const DRAGONFLY: Database = {
   files: {
     names: ['*.dfs', '*.rdb'],
     directories: { official: '/data' },
+    sources: {
+      official: ['dragonflydb/dragonfly', 'tools/packaging/Dockerfile.ubuntu-prod'],
+    },
     option: /dir/,
   },
   command: /(^|exec )(\S*\/)?dragonfly(\s|$)/m,

@@ -40,6 +40,10 @@ export const ELASTICSEARCH = {
       official: '/usr/share/elasticsearch/data',
       Bitnami: '/bitnami/elasticsearch/data',
     },
+    sources: {
+      official: ['elastic/elasticsearch', 'distribution/docker/src/docker/Dockerfile'],
+      Bitnami: ['bitnami/charts', 'bitnami/elasticsearch/templates/data/statefulset.yaml'],
+    },
     noneIf: /node[._](roles|type)=(?![^\n]*(master|data|cluster_manager))/i,
     owner: { user: 1000 },
   },

@@ -11,6 +11,9 @@ export const ETCD: Database = {
     names: ['*.wal', '*.snap', 'db'],
     alwaysWrites: true,
     directories: { Bitnami: '/bitnami/etcd/data' },
+    sources: {
+      Bitnami: ['bitnami/charts', 'bitnami/etcd/templates/statefulset.yaml'],
+    },
     further: [{ content: 'write-ahead log', setting: /ETCD_WAL_DIR|wal-dir/ }],
   },
   members: {

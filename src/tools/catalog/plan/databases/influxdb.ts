@@ -12,6 +12,9 @@ export const INFLUXDB: Database = {
     names: ['influxd.bolt', 'influxd.sqlite', 'meta.db', '*.wal', '*.tsm'],
     alwaysWrites: true,
     directories: { official: directoryOf },
+    sources: {
+      official: ['influxdata/influxdata-docker', 'influxdb/{1.12,2.4}/Dockerfile'],
+    },
     volume: directoryOf,
   },
   versions: { digits: 1, opens: 'none', latest: '2', advice: DUMP_ADVICE },

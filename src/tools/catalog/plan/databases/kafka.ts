@@ -93,6 +93,9 @@ export const KAFKA = {
     names: ['meta.properties', '*-checkpoint'],
     alwaysWrites: true,
     directories: { Bitnami: '/bitnami/kafka/data' },
+    sources: {
+      Bitnami: ['bitnami/charts', 'bitnami/kafka/templates/_init_containers.tpl'],
+    },
   },
   members: {
     quorum: /process[._]roles\W[^\n]*controller/i,

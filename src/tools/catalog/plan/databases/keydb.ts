@@ -10,7 +10,11 @@ export const KEYDB: Database = {
   files: {
     names: REDIS.files.names,
     directories: { official: '/data' },
+    sources: {
+      official: ['Snapchat/KeyDB', 'pkg/docker/Dockerfile'],
+    },
     option: /dir/,
+    query: REDIS.files.query,
     defaultConfig: '/etc/keydb/keydb.conf',
   },
   ...LIKE_REDIS,

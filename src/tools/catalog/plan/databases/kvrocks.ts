@@ -10,6 +10,9 @@ export const KVROCKS: Database = {
     names: ['CURRENT', 'MANIFEST-*'],
     alwaysWrites: true,
     directories: { official: '/var/lib/kvrocks' },
+    sources: {
+      official: ['apache/kvrocks', 'Dockerfile'],
+    },
     volume: '/var/lib/kvrocks',
     option: /dir/,
   },

@@ -37,7 +37,20 @@ export const MARIADB: Database = {
   files: {
     names: MYSQL.files.names,
     alwaysWrites: true,
-    directories: { ...MYSQL.files.directories, Bitnami: '/bitnami/mariadb/data' },
+    directories: {
+      official: '/var/lib/mysql',
+      Bitnami: '/bitnami/mariadb/data',
+      'Red Hat': '/var/lib/mysql/data',
+    },
+    sources: {
+      official: ['MariaDB/mariadb-docker', 'Dockerfile.template'],
+      Bitnami: ['bitnami/charts', 'bitnami/mariadb/values.yaml'],
+      'Red Hat': [
+        'sclorg/mariadb-container',
+        'root-common/usr/share/container-scripts/mysql/common.sh',
+      ],
+    },
+    query: MYSQL.files.query,
     volume: MYSQL.files.volume,
     option: MYSQL.files.option,
     further: MYSQL.files.further,

@@ -11,6 +11,9 @@ export const MEILISEARCH: Database = {
     alwaysWrites: true,
     // The images before version 1 differ.
     directories: { official: (major) => (major >= 1 ? '/meili_data' : undefined) },
+    sources: {
+      official: ['meilisearch/meilisearch', 'Dockerfile'],
+    },
     subdirectories: { 'data.ms': 'files' },
   },
   versions: {

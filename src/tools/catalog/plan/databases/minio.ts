@@ -31,7 +31,12 @@ const OPERATOR: Operator = {
 export const MINIO = {
   name: 'MinIO',
   image: /^minio(-|$)/,
-  files: { directories: { Bitnami: '/bitnami/minio/data' } },
+  files: {
+    directories: { Bitnami: '/bitnami/minio/data' },
+    sources: {
+      Bitnami: ['bitnami/charts', 'bitnami/minio/values.yaml'],
+    },
+  },
   members: {
     quorum: true,
     isSharded: true,

@@ -9,6 +9,10 @@ import {
 } from '../operator.ts';
 import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
+/** The options of mongod and of Bitnami's image, and the commands that set up a replica set. */
+export const REPLICA_SET_OPTION =
+  /\breplSet(Name|Initiate)?\b|\bMONGODB_REPLICA_SET_(MODE|NAME)=|\brs\.(initiate|add)\(/;
+
 const ORDINAL: Operator = {
   name: "Ordinal's operator",
   kind: 'MongoDB.databases.ordinal.dev',
@@ -81,13 +85,20 @@ export const MONGODB: Database = {
     names: ['WiredTiger*', 'mongod.lock', '*.wt'],
     alwaysWrites: true,
     directories: { official: '/data/db', Percona: '/data/db', Bitnami: '/bitnami/mongodb/data/db' },
+    sources: {
+      official: ['docker-library/mongo', 'docker-entrypoint.sh'],
+      Percona: ['percona/percona-docker', 'percona-server-mongodb-8.0/Dockerfile'],
+      Bitnami: ['bitnami/charts', 'bitnami/mongodb/values.yaml'],
+    },
     volume: '/data/db',
+    otherVolumes: ['/data/configdb'],
+    inOtherRole: { when: /--configsvr\b|clusterRole\W+configsvr/, directory: '/data/configdb' },
     option: /db[pP]ath/,
     noneIf: /^MONGODB_SHARDING_MODE=mongos$/m,
     owner: { user: 999 },
   },
   members: {
-    quorum: /repl(ica)?[-_]?set/i,
+    quorum: REPLICA_SET_OPTION,
     advice: 'Remove each member with rs.remove() on the primary before its pod is deleted.',
   },
   shutdown: 'A member of a replica set waits up to 15 seconds for its clients before it stops.',

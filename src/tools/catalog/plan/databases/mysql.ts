@@ -48,12 +48,22 @@ export const MYSQL = {
     names: ['auto.cnf', 'ibdata1', 'ibtmp1', 'ib_logfile*', 'aria_log_control', '*.ibd'],
     alwaysWrites: true,
     option: /datadir/,
+    query: 'SELECT @@datadir',
     further: [{ content: 'redo log', setting: /innodb[-_]log[-_]group[-_]home[-_]dir/ }],
     directories: {
       official: '/var/lib/mysql',
       Percona: '/var/lib/mysql',
       Bitnami: '/bitnami/mysql/data',
       'Red Hat': '/var/lib/mysql/data',
+    },
+    sources: {
+      official: ['docker-library/mysql', 'Dockerfile.oracle'],
+      Percona: ['percona/percona-docker', 'percona-server-8.0/Dockerfile'],
+      Bitnami: ['bitnami/charts', 'bitnami/mysql/values.yaml'],
+      'Red Hat': [
+        'sclorg/mysql-container',
+        'root-common/usr/share/container-scripts/mysql/common.sh',
+      ],
     },
     volume: '/var/lib/mysql',
     owner: { user: 999 },

@@ -8,6 +8,9 @@ export const NEO4J: Database = {
     names: ['neostore*', 'checkpoint.*'],
     alwaysWrites: true,
     directories: { official: '/data' },
+    sources: {
+      official: ['neo4j/docker-neo4j', 'docker-image-src/5/coredb/Dockerfile-trixie'],
+    },
     volume: '/data',
     subdirectories: { databases: 'files', transactions: 'transaction log' },
   },

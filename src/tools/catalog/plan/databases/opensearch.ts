@@ -20,6 +20,13 @@ export const OPENSEARCH: Database = {
     alwaysWrites: true,
     noneIf: ELASTICSEARCH.files.noneIf,
     directories: { official: '/usr/share/opensearch/data', Bitnami: '/bitnami/opensearch/data' },
+    sources: {
+      official: [
+        'opensearch-project/opensearch-build',
+        'docker/release/dockerfiles/opensearch.al2023.dockerfile',
+      ],
+      Bitnami: ['bitnami/charts', 'bitnami/opensearch/templates/data/statefulset.yaml'],
+    },
   },
   members: ELASTICSEARCH.members,
   protocol: ELASTICSEARCH.protocol,

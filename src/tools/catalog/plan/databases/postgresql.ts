@@ -128,12 +128,24 @@ export const POSTGRESQL: Database = {
     alwaysWrites: true,
     directories: {
       official: (major) => `/var/lib/postgresql/${major >= 18 ? `${major}/docker` : 'data'}`,
+      'Docker Hardened': (major) => (major > 0 ? `/var/lib/postgresql/${major}/data` : undefined),
       Bitnami: '/bitnami/postgresql/data',
       'Red Hat': '/var/lib/pgsql/data/userdata',
       Spilo: '/home/postgres/pgdata/pgroot/data',
     },
+    sources: {
+      official: ['docker-library/postgres', 'Dockerfile-debian.template'],
+      'Docker Hardened': ['docker-hardened-images/catalog', 'image/postgres/guides.md'],
+      Bitnami: ['bitnami/charts', 'bitnami/postgresql/values.yaml'],
+      'Red Hat': [
+        'sclorg/postgresql-container',
+        'src/root/usr/share/container-scripts/postgresql/common.sh',
+      ],
+      Spilo: ['zalando/spilo', 'postgres-appliance/Dockerfile'],
+    },
     volume: (major) => `/var/lib/postgresql${major >= 18 ? '' : '/data'}`,
     variable: 'PGDATA',
+    query: 'SHOW data_directory',
     // Other programs have a -D too, so it counts only among the arguments of the server.
     option: /data_directory|^(?:\S*(?:postgres|entrypoint\.sh) ){0,2}(?:-[^\n;&|]{0,999} )?-D/,
     further: [

@@ -9,6 +9,9 @@ export const QDRANT: Database = {
     names: ['raft_state.json', 'segment.json', 'open-*'],
     alwaysWrites: true,
     directories: { official: '/qdrant/storage' },
+    sources: {
+      official: ['qdrant/qdrant', 'config/config.yaml'],
+    },
   },
   versions: { digits: 2, opens: 'next', advice: STEPWISE_ADVICE },
   members: {

@@ -23,6 +23,9 @@ export const RABBITMQ: Database = {
     ],
     alwaysWrites: true,
     directories: { official: '/var/lib/rabbitmq' },
+    sources: {
+      official: ['docker-library/rabbitmq', 'Dockerfile-ubuntu.template'],
+    },
     volume: '/var/lib/rabbitmq',
     subdirectories: { mnesia: 'files' },
     owner: { user: 999, onAlpine: 100 },

@@ -18,7 +18,11 @@ export const REDIS = {
   files: {
     names: ['*.rdb', '*.aof'],
     directories: { official: '/data' },
+    sources: {
+      official: ['redis/docker-library-redis', '7.2/debian/Dockerfile'],
+    },
     option: /dir/,
+    query: 'CONFIG GET dir',
     owner: { user: 999 },
     strictLoading: 'aof-load-truncated no',
   },

@@ -10,6 +10,9 @@ export const REDPANDA: Database = {
     names: ['pid.lock', '*-v1.log'],
     alwaysWrites: true,
     directories: { official: '/var/lib/redpanda/data' },
+    sources: {
+      official: ['redpanda-data/redpanda', 'conf/redpanda.yaml'],
+    },
   },
   members: {
     quorum: true,

@@ -10,6 +10,9 @@ export const SCYLLADB: Database = {
     names: ['CommitLog-*.log', '*-Data.db'],
     alwaysWrites: true,
     directories: { official: '/var/lib/scylla' },
+    sources: {
+      official: ['scylladb/scylladb', 'conf/scylla.yaml'],
+    },
     subdirectories: { data: 'files', commitlog: 'commit log' },
   },
   members: CASSANDRA.members,

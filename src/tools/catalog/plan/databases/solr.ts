@@ -11,6 +11,9 @@ export const SOLR: Database = {
   files: {
     names: ['write.lock', 'segments_*', 'tlog.*'],
     directories: { official: directoryOf },
+    sources: {
+      official: ['apache/solr-docker', '9.9/Dockerfile'],
+    },
     volume: directoryOf,
     subdirectories: { data: 'files' },
   },

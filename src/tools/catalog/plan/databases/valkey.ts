@@ -17,7 +17,11 @@ export const VALKEY: Database = {
   files: {
     names: REDIS.files.names,
     directories: { official: '/data' },
+    sources: {
+      official: ['valkey-io/valkey-container', 'Dockerfile.template'],
+    },
     option: /dir/,
+    query: REDIS.files.query,
   },
   otherKinds: /^Valkey(Cluster|Replication|Failover)?\./,
 };

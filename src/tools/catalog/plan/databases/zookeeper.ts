@@ -8,8 +8,20 @@ export const ZOOKEEPER: Database = {
     names: ['myid', 'snapshot.*', 'log.*'],
     alwaysWrites: true,
     directories: { official: '/data', Bitnami: '/bitnami/zookeeper/data' },
+    sources: {
+      official: ['31z4/zookeeper-docker', '3.9.4/Dockerfile'],
+      Bitnami: ['bitnami/charts', 'bitnami/zookeeper/templates/scripts-configmap.yaml'],
+    },
     volume: '/data',
-    further: [{ content: 'transaction log', setting: /ZOO_DATA_LOG_DIR|dataLogDir/ }],
+    otherVolumes: ['/datalog'],
+    further: [
+      {
+        content: 'transaction log',
+        setting: /ZOO_DATA_LOG_DIR|dataLogDir/,
+        names: ['log.*'],
+        generated: { directory: '/datalog', file: '/conf/zoo.cfg' },
+      },
+    ],
   },
   members: {
     quorum: true,

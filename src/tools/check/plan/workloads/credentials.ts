@@ -1,19 +1,14 @@
 // Lists the logins and the TLS settings that a database may accept, the most likely first.
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
+import { entriesOf } from '../../../catalog/plan/data/container-settings.ts';
 import type { HttpWorkload } from '../../../catalog/plan/http-workload.ts';
 import { mayBeLogin } from '../../../catalog/plan/secret-names.ts';
 import type { CheckedApplication } from '../subject.ts';
 import type { Login, Tls } from './agent-messages.ts';
 import { nameWithoutRole } from './related-groups.ts';
 import type { Server } from './servers.ts';
-import {
-  entriesOf,
-  settingsInFile,
-  settingsOf,
-  type GivenCredentials,
-  type Setting,
-} from './settings.ts';
+import { settingsInFile, settingsOf, type GivenCredentials, type Setting } from './settings.ts';
 
 export interface Credentials {
   readonly logins: readonly (Login & { readonly source: string })[];

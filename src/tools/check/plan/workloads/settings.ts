@@ -1,20 +1,17 @@
 // Collects what a pod is configured with: variables, arguments, and the Secrets and ConfigMaps that
 // it mounts, including the settings inside those files.
-import type { Container, KeyToPath, Secret, Volume } from '../../../../core/api/generated/types.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { Container } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import {
+  entriesOf,
+  readSettings,
+  withVariables,
+  type Setting as PlainSetting,
+  type SettingSources,
+} from '../../../catalog/plan/data/container-settings.ts';
 import type { PodGroup, CheckedApplication } from '../subject.ts';
 
-export interface Setting {
-  readonly name: string;
-  /**
-   * Undefined if the value is unknown, for example because the manifests lack a Secret that an
-   * operator or a hook creates.
-   */
-  readonly value: string | undefined;
-  /** Where it comes from, in words. */
-  readonly source: string;
-  /** The Secret that has this setting as the whole value of a key. */
-  readonly secret?: string;
+export interface Setting extends PlainSetting {
   /** Where it is mounted. */
   readonly path?: string;
 }
@@ -27,33 +24,10 @@ export interface GivenCredentials {
   readonly passwordSecret?: string | undefined;
 }
 
-interface Reference {
-  readonly kind: 'Secret' | 'ConfigMap';
-  readonly name: string | undefined;
-}
-
-type Lookup = (reference: Reference) => Setting[];
-
 /**
  * The maximum length of a file that is searched for settings. Larger files are data or programs.
  */
 const FILE_LENGTH_MAX = 100_000;
-
-/** The values of a Secret or a ConfigMap. */
-export function entriesOf(object: KubernetesObject): Setting[] {
-  const { data, stringData } = object as Secret;
-  const isSecret = object.kind === 'Secret';
-  const decoded = Object.entries(data ?? {}).map(([key, value]): [string, string] => [
-    key,
-    isSecret ? Buffer.from(String(value ?? ''), 'base64').toString() : value,
-  ]);
-  return Object.entries({ ...Object.fromEntries(decoded), ...stringData }).map(([name, value]) => ({
-    name,
-    value: String(value ?? ''),
-    source: `key ${name} of ${object.kind} ${nameOf(object)}`,
-    ...(isSecret && { secret: nameOf(object) }),
-  }));
-}
 
 /** The settings of `containers`, in their order. */
 export function settingsOf(
@@ -61,7 +35,7 @@ export function settingsOf(
   group: PodGroup,
   containers: readonly Container[],
 ): Setting[] {
-  const lookup: Lookup = ({ kind, name }) =>
+  const entries: SettingSources['entries'] = (kind, name) =>
     subject.objects
       .filter((object) => object.kind === kind && nameOf(object) === name)
       .filter(
@@ -69,15 +43,20 @@ export function settingsOf(
       )
       .flatMap(entriesOf);
   return containers.flatMap((container) => {
-    const files = mountedFiles(container, group.podSpec.volumes ?? [], lookup);
-    const variables = variablesOf(container, lookup);
+    const read = readSettings(container, { volumes: group.podSpec.volumes, entries });
+    const { files } = read;
+    // The downward API has neither a login nor a port.
+    const variables = read.variables.filter(
+      ({ value, source }) => value !== undefined || !source.startsWith('variable '),
+    );
+    const valueOf = (name: string) => variables.find((setting) => setting.name === name)?.value;
     const fromFiles = variables.flatMap(({ name, value }) => {
       const file = name.endsWith('_FILE') && files.find(({ path }) => path === value);
       return file ? [{ ...file, name: name.slice(0, -'_FILE'.length) }] : [];
     });
     const words = [...(container.command ?? []), ...(container.args ?? [])];
     const source = `the arguments of container ${container.name}`;
-    const options = optionsIn(words.map((word) => expand(word, variables))).map((option) => ({
+    const options = optionsIn(words.map((word) => withVariables(word, valueOf))).map((option) => ({
       ...option,
       source,
     }));
@@ -87,67 +66,6 @@ export function settingsOf(
     const inFiles = [...variables, ...files].flatMap(settingsInFile);
     return [...variables, ...fromFiles, ...options, ...inVariables, ...files, ...inFiles];
   });
-}
-
-function expand(text: string, variables: readonly Setting[]): string {
-  return text.replaceAll(
-    /\$\((\w+)\)/g,
-    (whole, name) => variables.findLast((setting) => setting.name === name)?.value ?? whole,
-  );
-}
-
-function variablesOf({ env, envFrom }: Container, lookup: Lookup): Setting[] {
-  const variables = (envFrom ?? []).flatMap(({ secretRef, configMapRef, prefix = '' }) =>
-    lookup({
-      kind: secretRef ? 'Secret' : 'ConfigMap',
-      name: (secretRef ?? configMapRef)?.name,
-    }).map((entry) => ({ ...entry, name: prefix + entry.name })),
-  );
-  for (const { name, value, valueFrom } of env ?? []) {
-    const reference = valueFrom?.secretKeyRef ?? valueFrom?.configMapKeyRef;
-    if (reference) {
-      const kind = valueFrom?.secretKeyRef ? 'Secret' : 'ConfigMap';
-      const entry = lookup({ kind, name: reference.name }).find(
-        (setting) => setting.name === reference.key,
-      );
-      const source = `key ${reference.key} of ${kind} ${reference.name}`;
-      variables.push({ value: undefined, source, ...entry, name });
-    } else if (!valueFrom) {
-      const text = expand(String(value ?? ''), variables);
-      variables.push({ name, value: text, source: `variable ${name}` });
-    }
-  }
-  // Of variables with the same name, the last one counts.
-  return variables.filter(
-    (variable) => variables.findLast(({ name }) => name === variable.name) === variable,
-  );
-}
-
-function mountedFiles(container: Container, volumes: readonly Volume[], lookup: Lookup): Setting[] {
-  return (container.volumeMounts ?? []).flatMap(({ name, mountPath, subPath }) => {
-    const volume = volumes.find((candidate) => candidate.name === name);
-    return (volume ? filesOf(volume, lookup) : []).flatMap((file) => {
-      if (subPath) return file.path === subPath ? [{ ...file, path: mountPath }] : [];
-      return [{ ...file, path: `${mountPath.replace(/\/$/, '')}/${file.path}` }];
-    });
-  });
-}
-
-function filesOf({ secret, configMap, projected }: Volume, lookup: Lookup): Setting[] {
-  const select = (reference: Reference, items: readonly KeyToPath[] | undefined) =>
-    lookup(reference).flatMap((entry) => {
-      const path = items?.length ? items.find(({ key }) => key === entry.name)?.path : entry.name;
-      return path === undefined ? [] : [{ ...entry, path }];
-    });
-  const own = { secret: secret && { ...secret, name: secret.secretName }, configMap };
-  return [own, ...(projected?.sources ?? [])].flatMap((source) => [
-    ...(source.secret
-      ? select({ kind: 'Secret', name: source.secret.name }, source.secret.items)
-      : []),
-    ...(source.configMap
-      ? select({ kind: 'ConfigMap', name: source.configMap.name }, source.configMap.items)
-      : []),
-  ]);
 }
 
 const VALUE = String.raw`(?:"([^"\n]*)"|'([^'\n]*)'|([^\s"';,]+))`;

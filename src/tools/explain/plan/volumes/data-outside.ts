@@ -1,6 +1,7 @@
 // The warning of `why` for a database that keeps its files outside its PVC.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { correctionOf, whereText } from '../../../stops/plan/lost-data.ts';
+import { locationText } from '../../../catalog/plan/data/data-outside.ts';
+import { correctionOf } from '../../../stops/plan/lost-data.ts';
 import type { ClusterFacts } from '../facts.ts';
 
 export function notesOnDataOutside(pods: readonly Pod[], facts: ClusterFacts): string[] {
@@ -8,7 +9,7 @@ export function notesOnDataOutside(pods: readonly Pod[], facts: ClusterFacts): s
     .filter(({ pod, isAccepted }) => !isAccepted && pods.includes(pod))
     .map(({ outside }) => {
       const loss = outside.isCertain ? 'is lost' : 'is probably lost';
-      return `warning: the data ${loss} with its pod, because ${whereText(outside)}. To keep it, ${correctionOf(outside)}`;
+      return `warning: the data ${loss} with its pod, because ${locationText(outside)}. To keep it, ${correctionOf(outside)}`;
     });
   return [...new Set(notes)];
 }

@@ -6,13 +6,17 @@ import { unmountedText } from '../../../../core/api/ordinal/unmounted-templates.
 import {
   directoriesOffPvc,
   locateVolume,
-  hasPvc,
   outlivesPod,
   unmountedTemplatesOf,
   type Directory,
 } from '../../../catalog/plan/data/data-directories.ts';
-import { locationText, lossText, mountAdvice } from '../../../catalog/plan/data/data-outside.ts';
-import { hasHiddenSettings } from '../../../catalog/plan/data/hidden-settings.ts';
+import {
+  checkAdvice,
+  isGuess,
+  locationText,
+  lossText,
+  mountAdvice,
+} from '../../../catalog/plan/data/data-outside.ts';
 import { serversIn, type DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
 import { allContainers, type Workload } from '../../../catalog/plan/data/workload.ts';
 import { ephemeralStorageOf } from '../../../catalog/plan/ephemeral-resources.ts';
@@ -42,7 +46,9 @@ export const dataNotOnPvc: Rule = ({ before, after, live }) => [
 /** Finds data of a known server that is meant to last, but is lost when the pods are replaced. */
 export function losesDirectory(old: Workload, next: Workload, before: Application) {
   const isMeantToStay = old.disks.length + next.disks.length > 0;
-  return isMeantToStay && !jsonEqual(old.pod, next.pod) ? lostWithPod(old, before) : undefined;
+  return isMeantToStay && !jsonEqual(old.pod, next.pod)
+    ? lostWithPod(old, before, { hasRun: true })
+    : undefined;
 }
 
 /** Another mount of a ConfigMap or a Secret, or a new sidecar, leaves the files where they are. */
@@ -88,9 +94,16 @@ function mountedLater(old: Workload, next: Workload): Problem | undefined {
   };
 }
 
-function lostWithPod(workload: Workload, application: Application): Problem | undefined {
+function lostWithPod(
+  workload: Workload,
+  application: Application,
+  { hasRun = false } = {},
+): Problem | undefined {
+  // A server that has run with its PVC at the path of an older version probably is that version.
+  const isLost = (directory: Directory) =>
+    !outlivesPod(directory) && !(hasRun && directory.ofLatest && directory.isGuess);
   const problems = serversIn(workload, application).flatMap((server) => {
-    const lost = directoriesOffPvc(server).find((directory) => !outlivesPod(directory));
+    const lost = directoriesOffPvc(server).find(isLost);
     return lost ? lostDirectory(lost, server) : [];
   });
   return problems[0];
@@ -103,25 +116,29 @@ function lostWithPod(workload: Workload, application: Application): Problem | un
 const lostInUpgrade = (old: Problem, { object }: Workload, standing?: Problem): Problem => ({
   ...old,
   object,
-  message: `Copy the data out of the pods before they are replaced for this upgrade. In the previous version, ${old.message}`,
+  message: `In the previous version, ${old.message} Copy the data out of the pods before they are replaced for this upgrade.`,
   steps: [{ how: 'Take a dump now, and load it after the upgrade.' }, ...(standing?.steps ?? [])],
   isUnchanged: false,
   losesData: true,
 });
 
 function lostDirectory(directory: Directory, server: DatabaseContainer): Problem {
-  const doubt = hasPvc(server) && hasHiddenSettings(server) ? ` ${UNLESS_HIDDEN}` : '';
+  const outside = { directory, server, isCertain: !isGuess(directory, server) };
+  const check = checkAdvice(outside);
+  const mount = mountAdvice(outside);
+  const advice = check
+    ? `First ${check}. If that is not on a PVC, ${mount}.`
+    : `${mount[0]!.toUpperCase()}${mount.slice(1)}.`;
   return {
     severity: 'warning',
     object: server.workload.object,
-    message: `${locationText(directory, server)}. ${lossText(directory, server)}${doubt}`,
-    steps: [{ how: `${mountAdvice(directory, server)} ${DUMP_FIRST}` }],
+    message: `${locationText(outside)}. ${lossText(outside)}`,
+    steps: [{ how: `${advice} ${DUMP_FIRST}` }],
     directory: directory.content === 'files' ? undefined : directory.path,
     scenarios: ['restart'],
   };
 }
 
-const UNLESS_HIDDEN = 'A setting that the manifests do not show may name another directory.';
 const DUMP_FIRST = 'If it already runs, copy its data out before its pod is replaced.';
 
 function unmounted(workload: Workload): Problem | undefined {

@@ -1,11 +1,11 @@
 // Finds new start scripts that can delete a data directory.
+import type { ContainerInVersion } from '../../../catalog/plan/data/container-settings.ts';
 import {
   dataPathsOf,
   isDataSetting,
   volumePathOf,
   commandAndConfigTextsOf,
   variablesOf,
-  type ContainerInVersion,
 } from '../../../catalog/plan/data/data-paths.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';

@@ -1,12 +1,12 @@
 // Finds databases whose files go to an image of another family, such as from Bitnami's to Docker's.
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import type { ContainerInVersion } from '../../../catalog/plan/data/container-settings.ts';
 import { locateVolume, outlivesPod } from '../../../catalog/plan/data/data-directories.ts';
 import {
   dataPathsOf,
   isDataSetting,
   volumePathOf,
   settingsText,
-  type ContainerInVersion,
 } from '../../../catalog/plan/data/data-paths.ts';
 import type { Database, ImageFamily } from '../../../catalog/plan/database.ts';
 import {

@@ -1,6 +1,7 @@
 // Finds databases and applications whose new version cannot simply open the data of the old one.
 import { catalogEntryOf } from '../../../catalog/plan/catalog.ts';
-import { variablesOf, type ContainerInVersion } from '../../../catalog/plan/data/data-paths.ts';
+import type { ContainerInVersion } from '../../../catalog/plan/data/container-settings.ts';
+import { variablesOf } from '../../../catalog/plan/data/data-paths.ts';
 import { allContainers, containersOn } from '../../../catalog/plan/data/workload.ts';
 import type { Database } from '../../../catalog/plan/database.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';

@@ -3,7 +3,8 @@ import type { HorizontalPodAutoscaler } from '../../../../core/api/generated/typ
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
-import { settingsText, type ContainerInVersion } from '../../../catalog/plan/data/data-paths.ts';
+import type { ContainerInVersion } from '../../../catalog/plan/data/container-settings.ts';
+import { settingsText } from '../../../catalog/plan/data/data-paths.ts';
 import type { Workload } from '../../../catalog/plan/data/workload.ts';
 import type { Database } from '../../../catalog/plan/database.ts';
 import { objectsOfKind, type Application } from '../application.ts';

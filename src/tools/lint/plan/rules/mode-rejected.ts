@@ -1,7 +1,7 @@
 // Finds databases that refuse the group-writable mode that fsGroup gives their files, when the new
 // version drops the chmod that corrected it.
+import type { ContainerInVersion } from '../../../catalog/plan/data/container-settings.ts';
 import { hasPvc } from '../../../catalog/plan/data/data-directories.ts';
-import type { ContainerInVersion } from '../../../catalog/plan/data/data-paths.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import {

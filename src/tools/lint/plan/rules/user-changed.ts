@@ -1,10 +1,8 @@
 // Finds containers that will run as another user than the one who owns their files.
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import type { ContainerInVersion } from '../../../catalog/plan/data/container-settings.ts';
 import { hasPvc } from '../../../catalog/plan/data/data-directories.ts';
-import {
-  commandAndConfigTextsOf,
-  type ContainerInVersion,
-} from '../../../catalog/plan/data/data-paths.ts';
+import { commandAndConfigTextsOf } from '../../../catalog/plan/data/data-paths.ts';
 import { ownerOfFiles } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
