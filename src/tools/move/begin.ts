@@ -21,6 +21,7 @@ import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
 import { concernsOf, type MoveConcern } from './plan/concerns.ts';
+import { DIFFERED_ANNOTATION, differenceRecordOf } from './plan/configs.ts';
 import { overriddenFieldManagersOf } from './plan/held-owners.ts';
 import { emptyTargetSet } from './plan/new-objects.ts';
 import { obstaclesOf, moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
@@ -32,6 +33,7 @@ import type { PodOperations } from './pod-operations.ts';
 import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
 import { surveyClusters, type MoveEndpoints } from './survey.ts';
 import { tryTargetClaims } from './target-claims.ts';
+import { podQuotaObstacle } from './target-pods.ts';
 
 export interface BeginMoveOptions extends MoveSettings {
   readonly operations: PodOperations;
@@ -70,8 +72,9 @@ async function confirmConcerns(concerns: readonly MoveConcern[], options: BeginM
 export async function checkAdmission(
   route: MoveEndpoints,
   survey: PreMoveState,
-  { operations, storageClass }: Pick<BeginMoveOptions, 'operations' | 'storageClass'>,
+  options: Pick<BeginMoveOptions, 'operations' | 'storageClass' | 'isReversal'>,
 ): Promise<PersistentVolumeClaim[]> {
+  const { operations, storageClass } = options;
   const { source, target } = survey;
   const record = { own: overriddenFieldsOf(source.set), shared: sharedClaims(survey) };
   // The user may have prepared a set with another template there.
@@ -81,6 +84,9 @@ export async function checkAdmission(
   for (const ordinal of membersOf(record)) {
     await operations.checkAdmission(copyRequestOf({ from, to, record }, ordinal));
   }
+  const obstacle =
+    !options.isReversal && (await podQuotaObstacle({ from, to, record }, membersOf(record)));
+  if (obstacle) throw new OrdinalError('ORD_MOVE_REFUSED', obstacle.message, obstacle);
   const classes = { known: target.classes, chosen: storageClass };
   const set = isPrepared ? to.set : emptyTargetSet(source.set, source.set, classes);
   const claims = { ordinals: membersOf(record), present: target.claims, storageClass };
@@ -93,7 +99,12 @@ export async function checkAdmission(
  */
 export function reversing(record: MoveRecord | undefined, options: BeginMoveOptions) {
   if (!record) return options;
-  return { ...options, isAtOnce: options.isAtOnce ?? record.isAtOnce, allowsDifferentConfig: true };
+  return {
+    ...options,
+    isAtOnce: options.isAtOnce ?? record.isAtOnce,
+    allowsDifferentConfig: true,
+    isReversal: true,
+  };
 }
 
 /** Returns false if an old set in the target cluster must disappear first. */
@@ -151,12 +162,13 @@ async function ensureTargetSet(
 ): Promise<AnySet> {
   const { set } = survey.source;
   const shape = specForRunning(set.kind, overriddenFieldsOf(set), []);
+  const differed = differenceRecordOf(survey.differences, survey.isReturn);
   let targetSet = survey.target.set;
   if (targetSet) {
     const mark = isPlaceholderFor(targetSet, set)
       ? annotationOf(targetSet, PLACEHOLDER_FOR_ANNOTATION)!
       : uidOf(set);
-    const annotations = { [PLACEHOLDER_FOR_ANNOTATION]: mark };
+    const annotations = { [PLACEHOLDER_FOR_ANNOTATION]: mark, [DIFFERED_ANNOTATION]: differed };
     const spec = {
       ...overriddenFieldsPatch(targetSet, shape),
       ...schedulingGatePatch(targetSet, false),
@@ -167,7 +179,10 @@ async function ensureTargetSet(
     const [plain] = portableObjectsOf([set]) as [AnySet];
     const { metadata: all, ...rest } = emptyTargetSet(set, plain, classes);
     const { uid: _uid, ownerReferences: _owners, managedFields, ...metadata } = all;
-    targetSet = await setClientOf(to, name).create({ ...rest, metadata });
+    const { [DIFFERED_ANNOTATION]: _earlier, ...others } = metadata.annotations ?? {};
+    const annotations = { ...others, ...(differed && { [DIFFERED_ANNOTATION]: differed }) };
+    const wanted = { ...rest, metadata: { ...metadata, annotations } };
+    targetSet = await setClientOf(to, name).create(wanted);
     // `managedFields` needs a separate write, because it is not stored verbatim on creation.
     const body = { metadata: { managedFields } };
     if (managedFields) await patchSet(to, targetSet, { body });

@@ -5,7 +5,12 @@ import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { configMaps, secrets } from '../../core/api/resources.ts';
 import { overrideVariantsOf } from '../backup/objects/set-objects.ts';
-import { configDifferenceOf, configsOfPods, type ConfigDifference } from './plan/configs.ts';
+import {
+  configDifferenceOf,
+  configsOfPods,
+  isRecordedOn,
+  type ConfigDifference,
+} from './plan/configs.ts';
 import type { MoveCluster } from './site.ts';
 
 export const configApiOf = ({ client }: MoveCluster, { kind }: KubernetesObject) =>
@@ -14,7 +19,7 @@ export const configApiOf = ({ client }: MoveCluster, { kind }: KubernetesObject)
 /** `objects` are those of the source cluster. What the target lacks is created, so it is equal. */
 export async function compareConfigs(
   target: MoveCluster,
-  set: AnySet,
+  [set, targetSet]: readonly [source: AnySet, target: AnySet | undefined],
   objects: readonly KubernetesObject[],
 ): Promise<ConfigDifference[]> {
   const specs = overrideVariantsOf(set).map(({ spec }) => spec?.template.spec);
@@ -23,7 +28,9 @@ export async function compareConfigs(
     const api = configApiOf(target, config);
     const there = await api.get(namespacedName(config)).catch(ignoring(isNotFound));
     const difference = there && configDifferenceOf(config, there);
-    if (difference) differences.push(difference);
+    if (!difference) continue;
+    const isKnown = [set, targetSet].some((recorder) => isRecordedOn(recorder, difference));
+    differences.push({ ...difference, isKnown });
   }
   return differences;
 }

@@ -18,6 +18,7 @@ import type { MoveSettings } from './plan/pre-move-state.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { surveyClusters } from './survey.ts';
 import { tryTargetClaims } from './target-claims.ts';
+import { podQuotaObstacle } from './target-pods.ts';
 
 export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordinals'> {
   /** The objects to copy first, such as `Service/nginx`. Empty if the move has begun. */
@@ -43,6 +44,8 @@ export async function preview(
     const to = { site: sites[goal], set: sets[goal] };
     const route = { from: { ...side, site: sites[from] }, to, record };
     for (const ordinal of left) await operations.checkAdmission(copyRequestOf(route, ordinal));
+    // An unfinished move can always be resumed or reversed, so a quota only gets a remark.
+    const overQuota = await podQuotaObstacle(route, left);
     const { storageClass } = settings;
     const claims = { ordinals: left, present: survey.target.claims, storageClass };
     return {
@@ -51,7 +54,7 @@ export async function preview(
       ordinals: goal === 'away' ? left.toReversed() : left,
       objects: [],
       targetClaims: await tryTargetClaims({ ...route, ...claims }),
-      remarks: [configWarning(survey) ?? []].flat(),
+      remarks: [configWarning(survey) ?? [], overQuota?.message ?? []].flat(),
     };
   }
   if (situation.type !== 'not-begun') return undefined;

@@ -11,6 +11,7 @@ import { annotationOf, hasMovedGate, MOVED_FROM } from '../../core/api/ordinal/m
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { storageClasses } from '../../core/api/resources.ts';
 import { listAll } from '../../core/client/list-all.ts';
+import { findSentinel } from '../backup/members/find-sentinel.ts';
 import { membershipOf } from '../backup/members/membership.ts';
 import { readSetObjects } from '../backup/objects/read-objects.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
@@ -18,6 +19,7 @@ import { isSet, setObjects, overrideVariantsOf } from '../backup/objects/set-obj
 import { compareConfigs } from './compare-configs.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
 import type { PreMoveState } from './plan/pre-move-state.ts';
+import type { SideView } from './plan/view.ts';
 import { readLinkState } from './read-link.ts';
 import { objectNameOf, readSideView, setClientOf, type MoveCluster } from './site.ts';
 
@@ -85,11 +87,12 @@ export async function surveyClusters(route: MoveEndpoints, set: AnySet): Promise
     spec?.scaleTargetRef?.kind === set.kind && spec.scaleTargetRef.name === name.name;
   const canExport = exported.every((list) => list !== undefined);
   const objects = setObjects(all, name);
+  const members = await readMembers(from, source, { objects, all });
   return {
     source,
     origin: { name: from.name, commandOptions: from.commandOptions },
-    members: membersOf(set, objects),
-    differences: await compareConfigs(to, set, all),
+    members,
+    differences: await compareConfigs(to, [set, sets?.items[0]], all),
     isReturn: hasRunThere(route, set, sets?.items[0]),
     objects: [...new Set([...objects, ...all.filter(isReleaseRecordOf(set))])].filter(comesAlong),
     named: [...new Set(named)].filter((claim) => !replaced.includes(claim)),
@@ -114,8 +117,19 @@ function hasRunThere({ to, isBack }: MoveEndpoints, set: AnySet, there: AnySet |
   return hasMovedGate(there?.spec?.template.spec);
 }
 
-function membersOf(set: AnySet, objects: readonly KubernetesObject[]): PreMoveState['members'] {
-  const { dependence, electionRole, addresses } = membershipOf(set, objects);
-  const lossyFailover = addresses?.hasLossyFailover ? addresses.database : undefined;
-  return { dependence, electionRole, lossyFailover, usesPodIps: addresses?.form === 'pod-ip' };
+async function readMembers(
+  site: MoveCluster,
+  { set, pods }: SideView,
+  { objects, all }: Record<'objects' | 'all', readonly KubernetesObject[]>,
+): Promise<PreMoveState['members']> {
+  const { dependence, namesMember, electionRole, addresses } = membershipOf(set, objects);
+  const sentinel =
+    !dependence && namesMember && (await findSentinel(site.client, set, { pods, objects: all }));
+  return {
+    dependence: sentinel ? `the Sentinel in ${sentinel} may fail over between them` : dependence,
+    namesMember,
+    electionRole,
+    lossyFailover: addresses?.hasLossyFailover ? addresses.database : undefined,
+    usesPodIps: addresses?.form === 'pod-ip',
+  };
 }

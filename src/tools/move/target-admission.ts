@@ -61,7 +61,7 @@ export async function checkTarget(
  * Adds the volumes of the claim templates, which containers mount but the pod template does not
  * list.
  */
-function withVolumes({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
+export function withVolumes({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
   const { containers = [], initContainers = [], volumes = [] } = spec ?? {};
   const mounted = [...containers, ...initContainers]
     .flatMap(({ volumeMounts = [], volumeDevices = [] }) => [...volumeMounts, ...volumeDevices])

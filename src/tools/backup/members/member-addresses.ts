@@ -24,8 +24,16 @@ const ANNOUNCED_IP = new RegExp(
   'i',
 );
 
+/** The name of a setting for peers, up to the host in its value. */
+const PEER_SETTING =
+  /(peer|join|seed|routes|raft|gossip|cluster[-_.]?(address|nodes|members))[\w.-]{0,40}[=: ][\s=[-]{0,40}(\w+:\/\/)?(\S{1,100}@)?$/i;
+const SETTING_LENGTH_MAX = 200;
+
 interface MemberHost {
-  readonly isOwn: boolean;
+  /** A number, `OWN_ORDINAL`, a range, or a variable. */
+  readonly ordinal: string;
+  /** The text that stands before it. */
+  readonly before: string;
   /** The labels after the pod's name. */
   readonly domain: readonly string[];
 }
@@ -40,15 +48,31 @@ function memberHostsIn(settings: string, set: AnySet): MemberHost[] {
   );
   return [...settings.replaceAll(/["']/g, '').matchAll(pattern)]
     .filter(([, , domain = '']) => !FILE_NAME.test(domain))
-    .map(([, ordinal, domain = '']) => ({
-      isOwn: ordinal === OWN_ORDINAL,
+    .map(({ 1: ordinal = '', 2: domain = '', index, input }) => ({
+      ordinal,
+      before: input.slice(Math.max(0, index - SETTING_LENGTH_MAX), index),
       domain: domain.split('.').slice(1),
     }));
 }
 
 /** A member's own name, from the downward API, says nothing about the others. */
 export const namesAnotherMember = (settings: string, set: AnySet) =>
-  memberHostsIn(settings, set).some(({ isOwn }) => !isOwn);
+  memberHostsIn(settings, set).some(({ ordinal }) => ordinal !== OWN_ORDINAL);
+
+/**
+ * Whether the settings name several members, or one as a peer. A single member with any other
+ * purpose is a fixed primary, or an address for clients.
+ */
+export function listsPeers(settings: string, set: AnySet): boolean {
+  // A calculated ordinal is that of one neighbour, such as the one from which a replica is cloned.
+  const others = memberHostsIn(settings, set).filter(
+    ({ ordinal }) => ordinal !== OWN_ORDINAL && !ordinal.startsWith('$(('),
+  );
+  return (
+    new Set(others.map(({ ordinal }) => ordinal)).size > 1 ||
+    others.some(({ ordinal, before }) => !/^\d+$/.test(ordinal) || PEER_SETTING.test(before))
+  );
+}
 
 /** The form that reaches farthest, among those in which the settings give a member's address. */
 export function addressFormIn(allSettings: string, set: AnySet): AddressForm {

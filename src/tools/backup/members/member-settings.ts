@@ -1,16 +1,16 @@
 // The settings of a set's members as one text, with the variables filled in as the kubelet and a
 // shell would do it. The text may contain passwords, so it is only searched, never printed. Pure.
-import type {
-  ConfigMap,
-  Container,
-  EnvVar,
-  Secret,
-  Volume,
-} from '../../../core/api/generated/types.ts';
+import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import {
+  entriesOf,
+  readSettings,
+  type SettingSources,
+} from '../../catalog/plan/data/container-settings.ts';
 import { overrideVariantsOf } from '../objects/set-objects.ts';
 import { containersOf } from '../objects/shared-volumes.ts';
+import { usedSettingsOf, type UsedSettings } from './used-settings.ts';
 
 /** Stands for the ordinal of the member that reads the settings, as in `db-OWN`. */
 export const OWN_ORDINAL = 'OWN';
@@ -27,41 +27,67 @@ const NAMESPACE_FILE = /(?:\$\(|`)(?:cat |< ?)\S{0,100}serviceaccount\/namespace
 
 type Variables = Map<string, string>;
 
-interface Surroundings {
-  readonly set: AnySet;
-  /** The objects in the namespace of the set. */
-  readonly near: readonly KubernetesObject[];
+/** Each text has the variables as `NAME=VALUE`, the commands, and the mounted files. */
+export interface MemberSettings {
+  readonly all: string;
+  /** Only what the servers and their helpers may read. */
+  readonly used: string;
 }
 
-/** The variables as `NAME=VALUE`, the commands, and the mounted files of all containers. */
-export function memberSettingsOf(set: AnySet, objects: readonly KubernetesObject[]): string {
+export function memberSettingsOf(
+  set: AnySet,
+  objects: readonly KubernetesObject[],
+): MemberSettings {
   const near = objects.filter((object) => namespaceOf(object) === namespaceOf(set));
-  return overrideVariantsOf(set)
-    .flatMap((variant) => {
-      const spec = variant.spec?.template.spec;
-      const containers = spec ? containersOf(spec) : [];
-      return containers.flatMap((container) => settingsOf(container, { set: variant, near }));
-    })
-    .join('\n');
+  const entries: SettingSources['entries'] = (kind, name) => {
+    const found = near.find((object) => object.kind === kind && nameOf(object) === name);
+    return found && entriesOf(found);
+  };
+  const texts = overrideVariantsOf(set).flatMap((variant) => {
+    const pod = variant.spec?.template.spec;
+    if (!pod) return [];
+    const sources = {
+      volumes: pod.volumes,
+      entries,
+      field: (path: string) => fieldOf(path, variant),
+    };
+    return containersOf(pod).map((container) => textsOf(container, { pod, set: variant }, sources));
+  });
+  return {
+    all: texts.flatMap(({ all }) => all).join('\n'),
+    used: texts.flatMap(({ used }) => used).join('\n'),
+  };
 }
 
 export const ownHostOf = (set: AnySet) => `${nameOf(set)}-${OWN_ORDINAL}`;
 export const ownDomainOf = (set: AnySet) =>
   `${set.spec?.serviceName ?? ''}.${namespaceOf(set)}.svc.cluster.local`;
 
-function settingsOf(container: Container, around: Surroundings): string[] {
-  const { command = [], args = [], volumeMounts = [], lifecycle } = container;
-  const variables = variablesOf(container, around);
-  const environment = [...variables].map(([name, value]) => `${name}=${value}`);
-  const files = (around.set.spec?.template.spec?.volumes ?? [])
-    .filter((volume) => volumeMounts.some(({ name }) => name === volume.name))
-    .flatMap((volume) => filesOf(volume, around));
+function textsOf(
+  container: Container,
+  { pod, set }: { readonly pod: PodSpec; readonly set: AnySet },
+  sources: SettingSources,
+) {
+  const { command = [], args = [], lifecycle } = container;
   const commands = [[...command, ...args], lifecycle?.postStart?.exec?.command ?? []];
-  const scripts = [...commands.map((words) => words.join(' ')), ...files];
-  const lines = scripts
-    .flatMap((script) => script.replaceAll(/\\\r?\n/g, ' ').split(/\r?\n/))
-    .filter((line) => !line.trimStart().startsWith('#'));
-  return [...environment, ...lines.map((line) => runLine(line, variables, around.set))];
+  const settings = readSettings(container, sources);
+  const linesOf = ({ variables: shown, files, hasCommand }: UsedSettings) => {
+    const variables: Variables = new Map([['HOSTNAME', ownHostOf(set)]]);
+    for (const { name, value } of settings.variables)
+      if (value !== undefined) variables.set(name, expand(value, variables));
+    const environment = shown.flatMap(({ name }) =>
+      variables.has(name) ? `${name}=${variables.get(name)}` : [],
+    );
+    const scripts = hasCommand ? commands.map((words) => words.join(' ')) : [];
+    const lines = [...scripts, ...files.flatMap(({ value }) => value ?? [])]
+      .flatMap((script) => script.replaceAll(/\\\r?\n/g, ' ').split(/\r?\n/))
+      .filter((line) => !line.trimStart().startsWith('#'));
+    return [...environment, ...lines.map((line) => runLine(line, variables, set))];
+  };
+  return {
+    all: linesOf({ ...settings, hasCommand: true }),
+    used: linesOf(usedSettingsOf(container, pod, settings)),
+  };
 }
 
 /** Fills in the variables of a line, and notes those that it assigns. */
@@ -99,30 +125,6 @@ function expand(text: string, variables: Variables): string {
   return expanded.length > LINE_LENGTH_MAX ? text : expanded;
 }
 
-function variablesOf({ env = [], envFrom = [] }: Container, around: Surroundings): Variables {
-  const variables: Variables = new Map([['HOSTNAME', ownHostOf(around.set)]]);
-  for (const { prefix = '', configMapRef, secretRef } of envFrom) {
-    const data = {
-      ...dataOf('ConfigMap', configMapRef?.name, around),
-      ...dataOf('Secret', secretRef?.name, around),
-    };
-    for (const [key, value] of Object.entries(data))
-      variables.set(prefix + key, expand(value, variables));
-  }
-  for (const variable of env) {
-    const value = valueOf(variable, around);
-    if (value !== undefined) variables.set(variable.name, expand(value, variables));
-  }
-  return variables;
-}
-
-function valueOf({ value, valueFrom }: EnvVar, around: Surroundings): string | undefined {
-  const { fieldRef, configMapKeyRef: inMap, secretKeyRef: inSecret } = valueFrom ?? {};
-  if (inMap) return dataOf('ConfigMap', inMap.name, around)[inMap.key];
-  if (inSecret) return dataOf('Secret', inSecret.name, around)[inSecret.key];
-  return fieldRef ? fieldOf(fieldRef.fieldPath, around.set) : value;
-}
-
 function fieldOf(path: string, set: AnySet): string | undefined {
   if (path === 'metadata.name' || path.includes('kubernetes.io/pod-name')) return ownHostOf(set);
   if (path.includes('kubernetes.io/pod-index')) return OWN_ORDINAL;
@@ -131,26 +133,4 @@ function fieldOf(path: string, set: AnySet): string | undefined {
   const [, kind, key = ''] = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path) ?? [];
   const { labels, annotations } = set.spec?.template.metadata ?? {};
   return (kind === 'labels' ? labels : annotations)?.[key];
-}
-
-function filesOf(volume: Volume, around: Surroundings): string[] {
-  const { configMap, secret, projected } = volume;
-  const sources = [
-    { configMap, secret: secret && { name: secret.secretName, items: secret.items } },
-    ...(projected?.sources ?? []),
-  ];
-  return sources.flatMap((source) => {
-    const { name, items } = source.configMap ?? source.secret ?? {};
-    return Object.entries(dataOf(source.configMap ? 'ConfigMap' : 'Secret', name, around))
-      .filter(([key]) => !items || items.some((item) => item.key === key))
-      .map(([, text]) => text);
-  });
-}
-
-function dataOf(kind: 'ConfigMap' | 'Secret', name: string | undefined, { near }: Surroundings) {
-  const found = near.find((object) => object.kind === kind && nameOf(object) === name);
-  const entries = Object.entries((found as ConfigMap | Secret | undefined)?.data ?? {});
-  const decode = (text: string) =>
-    kind === 'Secret' ? Buffer.from(text, 'base64').toString() : text;
-  return Object.fromEntries(entries.map(([key, text]) => [key, decode(text)]));
 }

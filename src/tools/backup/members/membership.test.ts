@@ -33,6 +33,7 @@ const sentinel = (path: string, file = ''): Layout => ({
   command: ['redis-server', path, '--sentinel'],
   file,
 });
+const KVROCKS = { image: 'apache/kvrocks', file: 'cluster-enabled yes' };
 const BY_NAME = 'sentinel announce-hostnames yes\nsentinel monitor main db-0.db 6379 2';
 
 test('the facts about peers are for databases of the catalog', () => {
@@ -41,15 +42,21 @@ test('the facts about peers are for databases of the catalog', () => {
 
 test.each<[string, Layout]>([
   ['a variable for the domain', { command: ['sh', '-c', 'join db-0.$DOMAIN'] }],
-  ['a variable', { env: [{ name: 'PRIMARY', value: 'db-0.db' }] }],
-  ['a mounted ConfigMap with CRLF', { file: 'a: b\r\nreplicaof db-0.db.shop.svc 6379\r\n' }],
+  ['a variable', { env: [{ name: 'SEEDS', value: 'db-0.db' }] }],
+  ['a mounted ConfigMap with CRLF', { file: 'a: b\r\npeers:\r\n  - db-0.db.shop.svc\r\n' }],
   ['a loop', { file: 'for i in 0 1 2; do peers="$peers db-$i.db"; done' }],
   ["the set's name from the host name", { file: 'join ${HOSTNAME%-*}-0.db' }],
   ['a domain from a command', { file: 'd=$(cat /etc/domain)\njoin db-0.$d' }],
-  ['a very long line', { file: `${'x '.repeat(9000)} db-0.db` }],
+  ['a very long line', { file: `${'x '.repeat(9000)} db-0.db db-1.db` }],
   ['a range', { args: ['http://db-{0...2}.db/data'] }],
   ['a Service for each member', { args: ['--peer=db-1:7000'] }],
   ['a database with a quorum', { image: 'zookeeper:3.9' }],
+  [
+    'a list that Redis includes',
+    { image: 'redis:7', args: ['--include', '/files/file'], file: 'a db-0.db\nb db-1.db' },
+  ],
+  ['a script that promotes', { file: 'ping db-0.db || redis-cli replicaof no one' }],
+  ['a list that an unknown program may read', { file: 'a: [db-0.db, db-1.db]' }],
   ['Patroni', { image: 'patroni' }],
 ])('members depend on each other by %s', (_, layout) => {
   expect(ask(layout).dependence).toBeDefined();
@@ -65,6 +72,18 @@ test.each<[string, Layout]>([
   ["another set's members", { args: ['--source=cache-db-0.cache:6379'] }],
   ['a comparison with their name', { file: '[ $HOSTNAME = db-0 ] && seed' }],
   ['a client of Sentinel', { args: ['--sentinel', 'redis-sentinel', '--verbose'] }],
+  ['a fixed primary', { env: [{ name: 'PRIMARY', value: 'db-0.db' }] }],
+  ['a neighbour to clone', { file: 'clone db-$(($n-1)).db; follow db-0.db' }],
+  ['a file that PostgreSQL never opens', { image: 'postgres:17', file: '[db-0.db, db-1.db]' }],
+  [
+    'a variable that it never reads',
+    { image: 'postgres:17', env: [{ name: 'URL', value: 'db-0.db,db-1.db' }] },
+  ],
+  [
+    "a client's name for a replica set",
+    { image: 'bitnami/mongodb:8', args: ['--replicasetstatus'] },
+  ],
+  ['a cluster of Kvrocks, which has no failover', KVROCKS],
   ['plain Redis', { image: 'redis:7' }],
   ['mongod without a replica set', { image: 'mongo:8' }],
   ['single nodes', { image: 'elasticsearch:9', env: [{ name: 'type', value: 'single-node' }] }],
@@ -135,7 +154,7 @@ test('a set that is scaled to zero has the members of its PVCs', () => {
 });
 
 test('variables that double themselves stay small', () => {
-  const file = `a=db-0.db\n${'a=$a$a\n'.repeat(60)}`;
+  const file = `peers=db-0.db\na=db-0.db\n${'a=$a$a\n'.repeat(60)}`;
   expect(ask({ file }).dependence).toBeDefined();
 });
 
@@ -157,6 +176,7 @@ test.each<[string, Layout, string, string]>([
     'certain',
   ],
   ['a Redis cluster', { image: 'redis', args: ['--cluster-enabled', 'yes'] }, 'certain', 'certain'],
+  ['a cluster of Kvrocks', KVROCKS, 'possible', 'possible'],
   ['Sentinel with its file elsewhere', sentinel('/tmp/sentinel.conf'), 'possible', 'possible'],
   [
     'Consul, of which only the documentation is known',

@@ -8,7 +8,12 @@ import { findLeaderElectionRole } from '../../../core/workload/plan/api-election
 import { isBelow } from '../../catalog/plan/data/data-paths.ts';
 import { allContainers, mountsOf, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import type { Database } from '../../catalog/plan/database.ts';
-import { COORDINATORS, PEER_FACTS, type StoredPeers } from '../../catalog/plan/peers.ts';
+import {
+  CLUSTER_SETTINGS,
+  COORDINATORS,
+  PEER_FACTS,
+  type StoredPeers,
+} from '../../catalog/plan/peers.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { databasesOfSet } from '../restore/copies/databases-of-set.ts';
 import { runsPatroni } from '../restore/copies/patroni.ts';
@@ -16,6 +21,7 @@ import { isCoordinationRecord } from '../restore/in-place/coordination-records.t
 import { owningDatabaseOf } from '../restore/operators/own-databases.ts';
 import {
   addressFormIn,
+  listsPeers,
   namesAnotherMember,
   nodeNameIn,
   type AddressForm,
@@ -28,12 +34,15 @@ export interface StoredAddresses {
   /** A guess may warn, but only a certainty may refuse. */
   readonly isCertain: boolean;
   readonly hasLossyFailover: boolean;
+  readonly hasNoFailover: boolean;
 }
 
 export interface MembershipFacts {
   readonly hasSeveral: boolean;
   /** Why several members have to reach each other, as a clause. Undefined if nothing shows that. */
   readonly dependence: string | undefined;
+  /** Any of their settings has the host name of a member. That alone is only a hint. */
+  readonly namesMember: boolean;
   /** Set if the data of several members holds their addresses. */
   readonly addresses: StoredAddresses | undefined;
   /** No set with another name can take the data over, even from a single member. */
@@ -53,7 +62,7 @@ export interface MembershipFacts {
 /** `objects` are those around the set, from a cluster or from a backup. */
 export function membershipOf(set: AnySet, objects: readonly KubernetesObject[]): MembershipFacts {
   const near = objects.filter((object) => namespaceOf(object) === namespaceOf(set));
-  const settings = memberSettingsOf(set, near);
+  const { all, used: settings } = memberSettingsOf(set, near);
   const databases = databasesOfSet(set);
   const facts = databases.map(({ name }) => ({ database: name, ...PEER_FACTS[name] }));
   const hasSeveral = countMembers(set, near) > 1;
@@ -68,10 +77,13 @@ export function membershipOf(set: AnySet, objects: readonly KubernetesObject[]):
   // Patroni writes the address of the primary anew at each start.
   const replicated =
     hasSeveral && !isPatroni ? facts.find(({ primarySetting }) => primarySetting) : undefined;
+  const namesMember = hasSeveral && namesAnotherMember(all, set);
+  const evidence = { databases, settings, addresses, namesMember };
   const role = findLeaderElectionRole(set, near);
   return {
     hasSeveral,
-    dependence: hasSeveral ? dependenceOf(set, { databases, settings, addresses }) : undefined,
+    dependence: hasSeveral ? dependenceOf(set, evidence) : undefined,
+    namesMember,
     addresses,
     isBoundToName: boundDatabase !== undefined || records.length > 0 || !!dataRecordsOf(set),
     boundDatabase,
@@ -107,6 +119,7 @@ function storedAddressesOf(
     form: isByPodIp ? 'pod-ip' : addressFormIn(settings, set),
     isCertain: peers.isCertain === true && isKeptOnPvc(set, peers, settings),
     hasLossyFailover: peers.hasLossyFailover === true,
+    hasNoFailover: peers.hasNoFailover === true,
   };
 }
 
@@ -121,7 +134,7 @@ function isKeptOnPvc(set: AnySet, { file }: StoredPeers, settings: string): bool
   );
 }
 
-interface Evidence extends Pick<MembershipFacts, 'addresses'> {
+interface Evidence extends Pick<MembershipFacts, 'addresses' | 'namesMember'> {
   readonly databases: readonly Database[];
   readonly settings: string;
 }
@@ -130,14 +143,19 @@ interface Evidence extends Pick<MembershipFacts, 'addresses'> {
 const SINGLE_NODE = /single-node/;
 
 function dependenceOf(set: AnySet, evidence: Evidence): string | undefined {
-  const { databases, settings, addresses } = evidence;
-  if (addresses) return `the data of ${addresses.database} holds their addresses`;
+  const { databases, settings, addresses, namesMember } = evidence;
+  if (addresses && (namesMember || !addresses.hasNoFailover))
+    return `the data of ${addresses.database} holds their addresses`;
   if (runsPatroni(set)) return 'Patroni replicates between them';
-  if (namesAnotherMember(settings, set)) return "their settings have a member's host name";
   const clustered = databases.find(({ members: { quorum, isSharded } = {} }) => {
     const votes = quorum === true || quorum?.test(settings) === true;
     return votes || isSharded === true;
   });
-  if (!clustered || SINGLE_NODE.test(settings)) return undefined;
-  return `they form a cluster of ${clustered.name}`;
+  if (clustered && !SINGLE_NODE.test(settings)) return `they form a cluster of ${clustered.name}`;
+  if (!namesMember) return undefined;
+  const coordinator = COORDINATORS.find(({ when }) => when?.test(settings));
+  if (coordinator) return `they run ${coordinator.title}`;
+  const [clause] = CLUSTER_SETTINGS.find(([, sign]) => sign.test(settings)) ?? [];
+  if (clause || !listsPeers(settings, set)) return clause;
+  return 'their settings list members as peers, and nothing shows that the server ignores that list';
 }

@@ -64,9 +64,11 @@ function separationConcern(survey: PreMoveState, settings: MoveSettings): MoveCo
       '`ordinal link` first, or use --at-once';
     return { warning, doubt };
   }
-  if (!members.dependence || (link !== 'unknown' && !separationOf(survey))) return undefined;
+  if (!members.dependence && !members.namesMember) return undefined;
+  if (link !== 'unknown' && !separationOf(survey)) return undefined;
   const cause = separationOf(survey)?.cause ?? 'you may not read whether the clusters are linked';
-  const warning = `the members depend on each other, and may not find each other during the move, because ${cause}; --at-once avoids that`;
+  const depend = members.dependence ? 'depend' : 'may depend';
+  const warning = `the members ${depend} on each other, and may not find each other during the move, because ${cause}; --at-once avoids that`;
   return { warning, doubt };
 }
 
@@ -91,10 +93,12 @@ export function configWarning({ differences, origin, target }: PreMoveState): st
 
 /** Before a first move, the user may have prepared other settings in the target on purpose. */
 function configConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
-  const { differences, origin, target, isReturn } = survey;
+  const { origin, target, isReturn } = survey;
   const warning = configWarning(survey);
   if (!warning) return undefined;
-  if (settings.allowsDifferentConfig) return { warning, doubt: undefined };
+  const differences = survey.differences.filter(({ isKnown }) => !isKnown);
+  if (settings.allowsDifferentConfig || differences.length === 0)
+    return { warning, doubt: undefined };
   const doubt = differenceText(differences, target.name);
   const lines = copyConfigLines(differences, { from: origin, to: target });
   const refusal = {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { configDifferenceOf, configsOfPods } from './configs.ts';
+import { configDifferenceOf, configsOfPods, differenceRecordOf } from './configs.ts';
 
 const config = (kind: string, name: string, value: string, metadata = {}) => ({
   apiVersion: 'v1',
@@ -21,13 +21,19 @@ test('only the Secrets and ConfigMaps that the pods use are compared', () => {
   ]);
 });
 
-test('a difference has names only, and metadata makes none', () => {
-  const secret = config('Secret', 'db', 'Zmlyc3Q=');
-  expect(configDifferenceOf(secret, config('Secret', 'db', 'c2Vjb25k'))).toEqual({
+test('a difference has only names and versions, and metadata makes none', () => {
+  const secret = config('Secret', 'db', 'Zmlyc3Q=', { uid: 'b', resourceVersion: '2' });
+  expect(
+    configDifferenceOf(
+      secret,
+      config('Secret', 'db', 'c2Vjb25k', { uid: 'a', resourceVersion: '1' }),
+    ),
+  ).toEqual({
     kind: 'Secret',
     namespace: 'shop',
     name: 'db',
     fields: ['data'],
+    versions: 'a@1 b@2',
     isImmutable: false,
   });
   const labelled = config('Secret', 'db', 'Zmlyc3Q=', { labels: { a: 'b' } });
@@ -43,4 +49,10 @@ test.each([
   expect(
     configDifferenceOf(config(kind, name, 'a'), config(kind, name, 'b', metadata)),
   ).toBeUndefined();
+});
+
+test('a return keeps the record of the first move, and adds nothing to it', () => {
+  const differences = [{ versions: 'a@1 b@1', isKnown: true }, { versions: 'c@1 d@2' }] as never;
+  expect(differenceRecordOf(differences, false)).toBe('a@1 b@1,c@1 d@2');
+  expect(differenceRecordOf(differences, true)).toBe('a@1 b@1');
 });

@@ -3,7 +3,13 @@
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type { ConfigMap, Pod, PodSpec } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { annotationOf } from '../../../core/api/ordinal/move-record.ts';
 import { commandLine, commandOf } from '../../../core/base/pure/command.ts';
 
 /** The ConfigMaps in which Kubernetes, OpenShift and service meshes publish their own CA. */
@@ -19,7 +25,13 @@ const CLUSTER_MARKS = [
   /^trust\.cert-manager\.io\/bundle$/,
 ];
 
-/** Only names are kept, because a digest of a password can be attacked. */
+/**
+ * On a moved set: the `versions` of the objects that already differed at its first move, separated
+ * by commas.
+ */
+export const DIFFERED_ANNOTATION = 'ordinal.dev/differed-at-move';
+
+/** Only names and versions are kept, because a digest of a password can be attacked. */
 export interface ConfigDifference {
   readonly kind: string;
   readonly namespace: string;
@@ -27,6 +39,10 @@ export interface ConfigDifference {
   readonly fields: readonly ('data' | 'binaryData')[];
   /** The object in the target cluster cannot be patched. */
   readonly isImmutable: boolean;
+  /** The UIDs and resource versions of the two objects, in an order that ignores the direction. */
+  readonly versions: string;
+  /** It differed at the first move, and has changed in neither cluster since. */
+  readonly isKnown?: boolean;
 }
 
 interface NamedCluster {
@@ -40,12 +56,17 @@ function isIssuedByCluster(object: KubernetesObject): boolean {
   return keys.some((key) => CLUSTER_MARKS.some((mark) => mark.test(key)));
 }
 
-/** The Secrets and ConfigMaps among `objects` that pods with these specs use. */
+/**
+ * The Secrets and ConfigMaps among `objects` that pods with these specs use. No data depends on a
+ * pull secret, and each cluster may have its own.
+ */
 export function configsOfPods(
   specs: readonly (PodSpec | undefined)[],
   objects: readonly KubernetesObject[],
 ): KubernetesObject[] {
-  const references = specs.map((spec) => podReferences({ metadata: {}, spec } as Pod));
+  const references = specs.map((spec) =>
+    podReferences({ metadata: {}, spec: { ...spec, imagePullSecrets: undefined } } as Pod),
+  );
   return objects.filter((object) =>
     references.some(
       ({ secrets, configMaps }) =>
@@ -66,7 +87,20 @@ export function configDifferenceOf(
   );
   if (fields.length === 0) return undefined;
   const place = { kind: source.kind, namespace: namespaceOf(source), name: nameOf(source) };
-  return { ...place, fields, isImmutable: there.immutable === true };
+  const versions = [source, target]
+    .map((object) => `${uidOf(object)}@${object.metadata.resourceVersion}`)
+    .toSorted()
+    .join(' ');
+  return { ...place, fields, isImmutable: there.immutable === true, versions };
+}
+
+export const isRecordedOn = (set: KubernetesObject | undefined, { versions }: ConfigDifference) =>
+  annotationOf(set, DIFFERED_ANNOTATION)?.split(',').includes(versions) === true;
+
+/** The annotation's value for the set in the target cluster. A return adds nothing to it. */
+export function differenceRecordOf(differences: readonly ConfigDifference[], isReturn: boolean) {
+  const recorded = differences.filter(({ isKnown }) => isKnown === true || !isReturn);
+  return recorded.map(({ versions }) => versions).join(',') || null;
 }
 
 /** A clause such as `Secret db differs in b`. */

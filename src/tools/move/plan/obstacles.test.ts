@@ -134,7 +134,14 @@ test('the refusal of dependent members names --at-once and link, and that of a C
 });
 
 const differences = [
-  { kind: 'Secret', namespace: 'shop', name: 'db', fields: ['data' as const], isImmutable: false },
+  {
+    kind: 'Secret',
+    namespace: 'shop',
+    name: 'db',
+    fields: ['data' as const],
+    isImmutable: false,
+    versions: 'a@1 b@2',
+  },
 ];
 const returning = { differences, isReturn: true };
 

@@ -22,6 +22,8 @@ export interface PreMoveState {
   /** What the move needs of the set's `Membership`. */
   readonly members: {
     readonly dependence?: string | undefined;
+    /** Their settings have a member's host name, which is only a hint. */
+    readonly namesMember?: boolean;
     readonly electionRole?: string | undefined;
     /** The program whose failover may lose acknowledged writes. */
     readonly lossyFailover?: string | undefined;
@@ -68,6 +70,8 @@ export interface MoveSettings {
   readonly storageClass?: string | undefined;
   /** Accepts Secrets and ConfigMaps that differ between the clusters. */
   readonly allowsDifferentConfig?: boolean | undefined;
+  /** It takes back an unfinished move, which is always possible. */
+  readonly isReversal?: boolean;
 }
 
 export interface Obstacle {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { quotaRefusalOf } from './quota.ts';
+import { podQuotaRefusalOf, quotaRefusalOf } from './quota.ts';
 import { claim } from './views.fixture.ts';
 
 test.each([
@@ -16,3 +16,25 @@ test.each([
   const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'limits' }, status };
   expect(quotaRefusalOf([quota], claims) ?? 'fits').toMatch(answer);
 });
+
+const podOf = (ordinal: number) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: `web-${ordinal}` },
+  spec: { containers: [{ name: 'web', resources: { requests: { memory: '1Gi' } } }] },
+});
+
+test.each([
+  ['requests.memory', '1Gi', '0', [], /^pod web-1: exceeded quota: limits/],
+  ['requests.memory', '2Gi', '0', [], /^fits$/],
+  ['requests.memory', '2Gi', '1Gi', [], /^pod web-1/],
+  ['requests.memory', '2Gi', '1Gi', [podOf(1)], /^fits$/],
+  ['limits.memory', '1Gi', '0', [], /^fits$/],
+])(
+  'two pods are charged together to %s of %s, with %s used',
+  (name, hard, used, present, answer) => {
+    const status = { hard: { [name]: hard }, used: { [name]: used } };
+    const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'limits' }, status };
+    expect(podQuotaRefusalOf([quota], [0, 1].map(podOf), present) ?? 'fits').toMatch(answer);
+  },
+);

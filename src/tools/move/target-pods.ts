@@ -1,0 +1,43 @@
+// Adds up the members that a move would start against the quotas of the target cluster.
+import type { Pod } from '../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
+import { ignoring, StatusError } from '../../core/api/meta/status-error.ts';
+import { isOfflineMember } from '../../core/api/ordinal/move-record.ts';
+import { pods } from '../../core/api/resources.ts';
+import { newJobName } from '../../core/volume-copy/leased-job.ts';
+import { memberOf } from '../../core/volume-copy/plan/member.ts';
+import type { CopyRoute } from './copy-order.ts';
+import type { Obstacle } from './plan/pre-move-state.ts';
+import { podQuotaRefusalOf } from './plan/quota.ts';
+import { readSideView } from './site.ts';
+import { withVolumes } from './target-admission.ts';
+import { readQuotas } from './target-claims.ts';
+
+/** A dry run is not charged to a quota, so the server judges each pod only by itself. */
+export async function podQuotaObstacle(
+  { from, to, record }: CopyRoute,
+  ordinals: readonly number[],
+): Promise<Obstacle | undefined> {
+  const namespace = namespaceOf(from.set);
+  const quotas = await readQuotas(to.site, namespace);
+  if (quotas.length === 0) return undefined;
+  const wanted: Pod[] = [];
+  for (const ordinal of ordinals.filter((member) => !isOfflineMember(record, member))) {
+    const { name, template } = memberOf(to.set, ordinal);
+    const { metadata, spec } = withVolumes(template);
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, namespace, name }, spec };
+    // The server adds the defaults of a LimitRange. Without them, the sum can only be too low.
+    const admitted = await to.site.client
+      .resource(pods)
+      .create({ ...pod, metadata: { ...pod.metadata, name: newJobName() } }, { dryRun: true })
+      .catch(ignoring((error) => error instanceof StatusError && error.code < 500));
+    wanted.push({ ...pod, spec: admitted?.spec ?? spec });
+  }
+  const there = await readSideView(to.site, from.set);
+  const refusal = podQuotaRefusalOf(quotas, wanted, [...there.pods, ...there.placeholders]);
+  if (refusal === undefined) return undefined;
+  return {
+    message: `${to.site.name} has no room for all members of ${nameOf(from.set)}: ${refusal}`,
+    action: 'raise that quota there',
+  };
+}
