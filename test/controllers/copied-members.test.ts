@@ -61,6 +61,12 @@ test.each<[string, Layout, Partial<RestoreOptions>, RegExp]>([
   ['etcd with pod IPs', etcdWith('$(IP)'), BESIDE, REFUSED],
   ['etcd with long names, isolated', LONG, ISOLATED, /^warning: .* may not find each other/],
   ['a single etcd', { ...LONG, replicas: 1 }, RENAMED, /^$/],
+  [
+    'a replica set of MongoDB',
+    { image: 'mongo:8', args: ['--replSet=a'] },
+    ISOLATED,
+    /no reads, if/,
+  ],
   ['Consul', { image: 'hashicorp/consul' }, BESIDE, /^warning: the copy may join/],
   ['independent members', {}, RENAMED, ONE_LINE],
   ['independent members, isolated', {}, ISOLATED, /^$/],

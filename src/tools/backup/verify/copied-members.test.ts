@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { copiedSetsOf } from '../members/copy-risks.ts';
 import { buildApplication, LONG_NODE, rabbitWith } from '../members/members.fixture.ts';
 import { inNamespace } from '../objects/renamed-objects.ts';
-import { withEmptyBrokers } from './copied-members.ts';
+import { limitsOfCopy, withLimitsOfCopy } from './copied-members.ts';
 import type { Observation, VerificationVerdict } from './plan/verdict.ts';
 
 const podOf = (set: string) => ({
@@ -11,7 +11,7 @@ const podOf = (set: string) => ({
     spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${set}-0` } }] },
   },
 });
-const seen = { pods: [podOf('db'), podOf('other')] } as unknown as Observation;
+const seen = { pods: [podOf('db'), podOf('other')], claims: [] } as unknown as Observation;
 const PASSED: VerificationVerdict = { result: 'passed' };
 const failedIn = (pod: string): VerificationVerdict => ({
   result: 'failed',
@@ -39,5 +39,38 @@ test.each<[string, string, Record<string, string>, VerificationVerdict, string?]
     original: stored[at]!,
   }));
   const sets = copiedSetsOf(wanted, stored);
-  expect(withEmptyBrokers(verdict, { sets, seen }, command).result).toBe(result);
+  expect(withLimitsOfCopy(verdict, { sets, seen }, command).result).toBe(result);
+});
+
+function replicaSet() {
+  const stored = buildApplication({ image: 'mongo:8', args: ['--replSet', 'rs0'] });
+  const copies = inNamespace(stored, 'scratch');
+  return copiedSetsOf(
+    copies.map((object, at) => ({ object, original: stored[at]! })),
+    stored,
+  );
+}
+
+function exitedWith(log: string): Observation {
+  const { metadata, spec } = podOf('db').pod;
+  const containers = [{ name: 'main', volumeMounts: [{ name: 'data', mountPath: '/data' }] }];
+  const containerStatuses = [{ name: 'main', state: { terminated: { exitCode: 14 } } }];
+  const pod = { metadata, spec: { ...spec, containers }, status: { containerStatuses } };
+  const pods = [{ pod, logs: { main: log }, events: [], settings: [] }];
+  return { pods, claims: ['data-db-0'], services: [] } as unknown as Observation;
+}
+
+test.each([
+  ['a failed query', 'inconclusive', seen],
+  ['an exit', 'inconclusive', exitedWith('this node is not a member of the config')],
+  ['an exit with a sign of damage', 'failed', exitedWith('database corruption detected')],
+])("with the original's addresses in its data, a copy with %s is %s", (_, result, observed) => {
+  const copy = { sets: replicaSet(), seen: observed };
+  expect(withLimitsOfCopy(failedIn('db-0'), copy, 'false').result).toBe(result);
+});
+
+test('such a copy can pass, and then says what it has not shown', () => {
+  const sets = replicaSet();
+  expect(withLimitsOfCopy(PASSED, { sets, seen }, undefined)).toBe(PASSED);
+  expect(limitsOfCopy(sets)).toEqual([expect.stringContaining('serve reads')]);
 });

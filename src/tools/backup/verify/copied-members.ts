@@ -7,6 +7,7 @@ import { readClusterIdentity, clusterOriginOf } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { emptyStartOf, joinRiskOf, type CopiedSet } from '../members/copy-risks.ts';
 import { mayReachCluster } from '../members/may-reach-cluster.ts';
+import { lastCrashOf, type ObservedPod } from './plan/server-crash.ts';
 import type { Observation, VerificationVerdict } from './plan/verdict.ts';
 
 /** For a verification without isolation. Throws OrdinalError `ORD_VERIFY_ISOLATION`. */
@@ -31,28 +32,45 @@ export async function refuseJoiningCopy(
   }
 }
 
+/** Why the copy of a set may not work although its data is sound, as a clause. */
+function limitOf(copied: CopiedSet): string | undefined {
+  const risk = joinRiskOf(copied);
+  return (
+    emptyStartOf(copied) ??
+    (risk &&
+      `the members of the copy may not find each other or serve reads, because ${risk.reason}`)
+  );
+}
+
+/** What a verification that has passed has not shown. */
+export const limitsOfCopy = (sets: readonly CopiedSet[]) =>
+  sets.flatMap((copied) => limitOf(copied) ?? []);
+
 /**
- * A broker with another node name has not opened the restored data. Neither its start nor its
- * failure says anything about the backup, so only a command that succeeds decides.
+ * The failure of such a copy says nothing about the backup, unless a server exits with a sign of
+ * damage. A broker with another node name has not even opened the restored data, so it passes only
+ * with a command.
  */
-export function withEmptyBrokers(
+export function withLimitsOfCopy(
   verdict: VerificationVerdict,
   { sets, seen }: { readonly sets: readonly CopiedSet[]; readonly seen: Observation },
   command: string | undefined,
 ): VerificationVerdict {
-  const renamed = sets.filter((copied) => emptyStartOf(copied) !== undefined);
-  if (renamed.length === 0) return verdict;
-  if (verdict.result === 'passed' && command !== undefined) return verdict;
-  const brokers = renamed.map(({ copy }) => nameOf(copy.set));
-  const hasOtherDataFailed = seen.pods.some(
-    ({ pod }) =>
-      verdict.culprits?.includes(nameOf(pod)) &&
-      claimNames(pod).length > 0 &&
-      !brokers.includes(controllerOf(pod)?.name ?? ''),
-  );
-  if (hasOtherDataFailed) return verdict;
+  const limited = sets.filter((copied) => limitOf(copied) !== undefined);
+  if (limited.length === 0) return verdict;
+  const startsEmpty = limited.some((copied) => emptyStartOf(copied) !== undefined);
+  if (verdict.result === 'passed' && (command !== undefined || !startsEmpty)) return verdict;
+  const names = limited.map(({ copy }) => nameOf(copy.set));
+  const isEvidence = (observed: ObservedPod) =>
+    names.includes(controllerOf(observed.pod)?.name ?? '')
+      ? lastCrashOf(observed, seen)?.showsDamage
+      : claimNames(observed.pod).length > 0;
+  const culprits = seen.pods
+    .filter((observed) => verdict.culprits?.includes(nameOf(observed.pod)) && isEvidence(observed))
+    .map(({ pod }) => nameOf(pod));
+  if (culprits.length > 0) return { ...verdict, culprits };
   const sentences = [
-    ...renamed.map(emptyStartOf),
+    ...limitsOfCopy(limited),
     verdict.reason ?? 'Add --run with a command that checks the restored files',
   ];
   return { result: 'inconclusive', reason: sentences.join('. ') };

@@ -36,7 +36,7 @@ import { openBackup, warnOfLeftOut, type OpenBackupOptions } from '../restore/op
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
-import { refuseJoiningCopy, withEmptyBrokers } from './copied-members.ts';
+import { limitsOfCopy, refuseJoiningCopy, withLimitsOfCopy } from './copied-members.ts';
 import { emptyDatabaseText, emptyVolumesText } from './plan/empty-databases.ts';
 import type { ObservedPod } from './plan/server-crash.ts';
 import {
@@ -214,10 +214,11 @@ async function examine(
   const { doubts, emptyVolumes } = emptyDataOf(backup, parts.workloads, original.namespace);
   report.notExamined.push(...emptyVolumes);
   const onSeen = (seen: Observation) => {
-    const verdict = withEmptyBrokers(verdictOf(seen, doubts), { sets, seen }, options.run);
+    const verdict = withLimitsOfCopy(verdictOf(seen, doubts), { sets, seen }, options.run);
     const { result, reason, culprits = [] } = verdict;
     Object.assign(report, { reason, members: seen.members, volumes: seen.claims.length });
     if (result === 'passed') {
+      report.notExamined.push(...limitsOfCopy(sets));
       const weakness = missingProbeCaveat(seen.working.filter((pod) => claimNames(pod).length > 0));
       if (weakness && options.run === undefined)
         report.notExamined.push(`${weakness}; add --run with a command that reads it`);

@@ -12,6 +12,7 @@ import {
   type JoinRisk,
 } from '../../members/copy-risks.ts';
 import { mayReachCluster, withAssumption } from '../../members/may-reach-cluster.ts';
+import { unreadableCopyOf } from '../../members/unreadable-copy.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { isolatedCopyCommand } from '../restore-command.ts';
@@ -31,7 +32,8 @@ export async function membersOfCopy(restore: CheckedRestore): Promise<Concern[]>
     ? refreshedSets(restore)
     : restore.selected.flatMap(({ backup, wanted }) => copiedSetsOf(wanted, backup.objects));
   const emptyStarts = sets.flatMap((copied) => emptyStartOf(copied) ?? []);
-  if (isIsolated) return [...emptyStarts, ...sets.flatMap(lostPeersOf)].map(warning);
+  const unreadable = sets.flatMap(unreadableCopyOf);
+  if (isIsolated) return [...emptyStarts, ...unreadable, ...sets.flatMap(lostPeersOf)].map(warning);
   const risks = await reachableRisks(sets, restore);
   const certain = risks.filter(({ isCertain }) => isCertain).map(({ reason }) => reason);
   if (emptyStarts.length > 0) throw startsEmpty([...emptyStarts, ...certain], restore);
@@ -42,7 +44,8 @@ export async function membersOfCopy(restore: CheckedRestore): Promise<Concern[]>
   }));
   // Every refresh says that volumes are not checked.
   const hasSeveral = !refresh && sets.some(({ original }) => original.hasSeveral);
-  return concerns.length === 0 && hasSeveral ? [{ message: NOT_CHECKED }] : concerns;
+  const ofReach = concerns.length === 0 && hasSeveral ? [{ message: NOT_CHECKED }] : concerns;
+  return [...ofReach, ...unreadable.map(warning)];
 }
 
 /** The copy's own sets count, because a refresh leaves their settings as they are. */

@@ -93,7 +93,8 @@ export function lastCrashOf(seen: ObservedPod, copy: ObservedCopy) {
     : `it was stopped, or could not run (${reason})`;
   const mayBeProbe = !events && !!(server.livenessProbe ?? server.startupProbe);
   const isExamined = logs[server.name] !== undefined && !mayBeProbe;
-  return { pod, status, end, excuse, isExamined };
+  const showsDamage = !excuse && DAMAGE.test(logs[server.name] ?? '');
+  return { pod, status, end, excuse, isExamined, showsDamage };
 }
 
 /**
