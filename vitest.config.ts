@@ -7,8 +7,9 @@ const UNITS_ALONE = [
   'src/cluster/node/image/store/unpack-rootless.test.ts',
   // It fakes the timer of the one system clock, which must not run already for another file.
   'src/core/base/clock.test.ts',
-  // It replaces the system clock, on which timers of other files may still be running.
+  // They replace the system clock, on which timers of other files may still be running.
   'test/simulation/backup/precautions.test.ts',
+  'test/sound/table.test.ts',
   // They compare processor times, which would include collecting the garbage of other files.
   'src/core/api/{core,meta}/bounds.test.ts',
   'src/core/api/meta/parse-yaml.test.ts',

@@ -7,8 +7,8 @@ import { parseArgs } from 'node:util';
 
 const USAGE = `Usage: npm run test:real -- [options]
   --cluster real|embedded   where the scenarios run (default: real)
-  --scenario NAME,...       run only these scenarios; advice, sequence, operators and rows name
-                            groups (default: all but the groups operators and rows)
+  --scenario NAME,...       run only these scenarios; advice, sequence, operators, rows and sound
+                            name groups (default: all but the last three)
   --column NAME,...         run only these columns of the scenarios rows-...
   --profile NAME,...        run only in these profiles: plain, hardened, placed, meshed, production,
                             addons

@@ -1,5 +1,6 @@
 // All scenarios, and the ways to choose among them.
 import { rowScenarios } from '../rows/table.ts';
+import { soundScenarios } from '../sound/real-commands.ts';
 import { adviceScenarios } from './advice/table.ts';
 import { argoCdScenario } from './argo-cd.ts';
 import { auditScenario } from './audit.ts';
@@ -137,6 +138,7 @@ export const scenarios: readonly Scenario[] = [
       usesRestic: true,
     })),
   ...rowScenarios,
+  ...soundScenarios,
 ];
 
 export interface Selection {
@@ -163,6 +165,7 @@ export function selectRuns(selection: Selection): Run[] {
     'sequence',
     'operators',
     'rows',
+    'sound',
     ...PROFILES,
     ...NAMED_PROFILES,
   ];

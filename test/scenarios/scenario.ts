@@ -13,7 +13,7 @@ export interface Scenario {
   /** It disturbs nodes or needs much CPU, so no other scenario runs at the same time. */
   readonly runsAlone?: boolean;
   /** It runs only if it or this group is named, because the group takes long. */
-  readonly group?: 'operators' | 'rows';
+  readonly group?: 'operators' | 'rows' | 'sound';
   /** Default: 15 minutes. */
   readonly timeoutMs?: number;
   readonly needsRealCluster?: boolean;

@@ -1,0 +1,44 @@
+apiVersion: v1
+kind: Service
+metadata: { name: db }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: db }
+  ports:
+    - { port: 1 }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  serviceName: db
+  replicas: 1
+  selector:
+    matchLabels: { app: db }
+  template:
+    metadata:
+      labels: { app: db }
+    spec:
+      terminationGracePeriodSeconds: 20
+      containers:
+        - name: server
+          image: quay.io/coreos/etcd:v3.5.0
+          command:
+            [
+              etcd,
+              --data-dir=/data/etcd,
+              '--listen-client-urls=http://0.0.0.0:2379',
+              '--advertise-client-urls=http://db-0.db:2379',
+            ]
+          volumeMounts:
+            - { name: data, mountPath: /data }
+          readinessProbe:
+            tcpSocket: { port: 2379 }
+            periodSeconds: 2
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 300Mi }

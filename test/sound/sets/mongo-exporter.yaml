@@ -1,0 +1,42 @@
+apiVersion: v1
+kind: Service
+metadata: { name: db }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: db }
+  ports:
+    - { port: 1 }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  serviceName: db
+  replicas: 2
+  selector:
+    matchLabels: { app: db }
+  template:
+    metadata:
+      labels: { app: db }
+    spec:
+      terminationGracePeriodSeconds: 20
+      containers:
+        - name: server
+          image: mongo:8.0
+          args: [mongod, --wiredTigerCacheSizeGB, '0.25']
+          volumeMounts:
+            - { name: data, mountPath: /data/db }
+          readinessProbe:
+            tcpSocket: { port: 27017 }
+            periodSeconds: 2
+        - name: metrics
+          image: percona/mongodb_exporter:0.40
+          command: [sh, -c, 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done']
+          args: [--collector.diagnosticdata, --collector.replicasetstatus]
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 1Gi }

@@ -1,0 +1,44 @@
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/dockerconfigjson
+metadata: { name: pull }
+stringData:
+  { .dockerconfigjson: '{"auths":{"registry.example":{"username":"a","password":"made-up"}}}' }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: db }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: db }
+  ports:
+    - { port: 1 }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  serviceName: db
+  replicas: 1
+  selector:
+    matchLabels: { app: db }
+  template:
+    metadata:
+      labels: { app: db }
+    spec:
+      terminationGracePeriodSeconds: 20
+      containers:
+        - name: server
+          image: registry.example/shop/files:1
+          command: [sh, -c, 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done']
+          volumeMounts:
+            - { name: data, mountPath: /data }
+      imagePullSecrets:
+        - { name: pull }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 300Mi }

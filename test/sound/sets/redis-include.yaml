@@ -1,0 +1,55 @@
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: conf }
+data:
+  redis.conf: |
+    dir /data
+    include /etc/db/local.conf
+  local.conf: |
+    appendonly yes
+    protected-mode no
+    dir /store
+---
+apiVersion: v1
+kind: Service
+metadata: { name: db }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: db }
+  ports:
+    - { port: 1 }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  serviceName: db
+  replicas: 1
+  selector:
+    matchLabels: { app: db }
+  template:
+    metadata:
+      labels: { app: db }
+    spec:
+      terminationGracePeriodSeconds: 20
+      containers:
+        - name: server
+          image: redis:7
+          args: [redis-server, /etc/db/redis.conf]
+          volumeMounts:
+            - { name: data, mountPath: /store }
+            - { name: conf, mountPath: /etc/db }
+          readinessProbe:
+            tcpSocket: { port: 6379 }
+            periodSeconds: 2
+      volumes:
+        - name: conf
+          configMap: { name: conf }
+      securityContext: { fsGroup: 999 }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 300Mi }

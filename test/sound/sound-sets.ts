@@ -1,0 +1,135 @@
+// Sound applications that resemble the accidents which our guards prevent. Each has its data on its
+// PVCs or has none, and no member elects a leader with another. The set is always named `db`.
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
+import type { Application, ColumnName } from './columns.ts';
+
+const FOLDER = join(import.meta.dirname, 'sets');
+
+export const SOUND_SETS = readdirSync(FOLDER).map((file) => basename(file, '.yaml'));
+
+export const manifestsOf = (name: string): KubernetesObject[] =>
+  parseAllDocuments(readFileSync(join(FOLDER, `${name}.yaml`), 'utf8')).map((document) =>
+    document.toJS(),
+  );
+
+/** A refusal or a warning that a sound set gets all the same. */
+export interface Expected {
+  readonly columns: readonly ColumnName[];
+  readonly text: RegExp;
+  readonly reason: string;
+}
+
+export interface Row extends Omit<Application, 'manifests'> {
+  readonly refusals?: readonly Expected[];
+  readonly warnings?: readonly Expected[];
+}
+
+/** What the other cluster has under the name of the set's first object. */
+const differing = (name: string, fields: object) => [{ ...manifestsOf(name)[0]!, ...fields }];
+
+/** What the commands print whatever the set is. */
+export const ROUTINE: readonly Expected[] = [
+  {
+    columns: ['without-snapshots', 'verify', 'in-place', 'new-namespace', 'refresh'],
+    text: /^(stopping pod|the backup stopped|the pods are ready|the previous data is|this restore replaces)/,
+    reason: 'It reports progress.',
+  },
+  {
+    columns: ['without-snapshots'],
+    text: /not from one moment|no leader of .* was recognized/,
+    reason: 'Several members are stopped one after another.',
+  },
+  {
+    columns: ['verify'],
+    text: /^the isolation is not checked|^the empty namespace .* is left/,
+    reason: 'The simulated cluster has no network, and does not delete namespaces.',
+  },
+  {
+    columns: ['in-place', 'new-namespace'],
+    text: /^there is no readiness probe/,
+    reason: 'A program without a probe cannot show that it reads its data.',
+  },
+  {
+    columns: ['new-name', 'new-namespace', 'refresh'],
+    text: /in volumes (are|is) not checked/,
+    reason: 'No copy can see the addresses in its data.',
+  },
+  {
+    columns: ['move', 'move-back'],
+    text: /^members will not find each other by name/,
+    reason: 'The clusters are not linked.',
+  },
+];
+
+const BACKUPS = ['snapshot', 'without-snapshots'] as const;
+
+const EMPTY: Expected = {
+  columns: BACKUPS,
+  text: /empty, so the data may be elsewhere/,
+  reason: 'Nothing tells an empty PVC from one that the program misses.',
+};
+const unsaved = (...columns: ColumnName[]): Expected => ({
+  columns,
+  text: /has its append-only file turned off/,
+  reason: 'The server keeps running, so the backup lacks the keys that are only in its memory.',
+});
+const ADDRESS: Expected = {
+  columns: ['new-name'],
+  text: /contains the original's address|^for a copy that cannot reach/,
+  reason: 'Beside the original, the copy would use a host name of the original.',
+};
+const guessed = (reason: string): Expected => ({
+  columns: ['lint', 'scale', 'restart', 'delete-pod', 'in-place', 'refresh'],
+  text: /^[^.]*probably/,
+  reason,
+});
+
+/** A set that is not listed gets no refusal, and no warning beyond the routine. */
+export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
+  'cache-no-pvc': {
+    refusals: [{ columns: ['in-place'], text: /has none of its data/, reason: 'It has no PVC.' }],
+  },
+  'cache-pvc': { empty: /./, warnings: [EMPTY, unsaved(...BACKUPS)] },
+  'client-url': { warnings: [ADDRESS] },
+  'dump-loop': { empty: /^dumps/ },
+  'empty-replica': { empty: /-1$/, warnings: [ADDRESS] },
+  'etcd-one': { warnings: [ADDRESS] },
+  hardened: {
+    warnings: [
+      guessed('The name of the image does not show that it differs from the official one.'),
+    ],
+  },
+  'lost-found': { empty: /./, warnings: [EMPTY] },
+  'monitor-target': { warnings: [ADDRESS] },
+  'new-empty': { empty: /./, warnings: [EMPTY] },
+  'own-region': {
+    elsewhere: differing('own-region', { data: { REGION: 'b' } }),
+    warnings: [
+      {
+        columns: ['move', 'move-back'],
+        text: /^ConfigMap conf differs/,
+        reason: 'Each cluster has had its own value since before the first move.',
+      },
+    ],
+  },
+  'pg-replica': {
+    warnings: [
+      ADDRESS,
+      {
+        columns: ['new-name', 'new-namespace', 'refresh'],
+        text: /may connect to the primary of the original/,
+        reason: 'A replica has the address of its primary in its data.',
+      },
+    ],
+  },
+  'pg-two-pvcs': { empty: /^dumps/ },
+  'pull-secret': {
+    elsewhere: differing('pull-secret', { stringData: { '.dockerconfigjson': '{"auths":{}}' } }),
+  },
+  'redis-own-image': { empty: /./, warnings: [EMPTY] },
+  'redis-rdb': { empty: /./, warnings: [unsaved('snapshot')] },
+  symlink: { warnings: [guessed('Only a look at the PVC shows where the link leads.')] },
+};
