@@ -13,13 +13,13 @@ const run = (...args: string[]) => execFileSync(at('.ci/run'), args, { env, enco
 const titlesOf = (runs: Run[]) =>
   runs.map(({ scenario, profile }) => `${scenario.name} ${profile}`).toSorted();
 
-/** What the stages with `--shard` and the stage `rows` select together. */
+/** What the stages with `--shard` and the stages `rows` and `sound-sets` select together. */
 function shardedRuns(mode: string): Run[] {
   const commands = run(mode, '--dry-run').split('\n');
   return commands.flatMap((command) => {
     const [shard, number = 1, of = 1] =
       /test\/real\/run.mjs .*--shard (\d+)\/(\d+)/.exec(command) ?? [];
-    if (!shard && !command.startsWith('rows: ')) return [];
+    if (!shard && !/^(rows|sound-sets): /.test(command)) return [];
     const names = /--scenario (\S+)/.exec(command)?.[1]?.split(',');
     return selectRuns({
       cluster: 'real',

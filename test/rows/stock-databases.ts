@@ -122,7 +122,8 @@ const mongo: StockDatabase = {
   testImage: 'mongodb',
   image: 'mongo:8.0',
   port: MONGODB_PORT,
-  env: {},
+  // With the value of the official image, mongod 8 exits on Linux 6.19 and later.
+  env: { GLIBC_TUNABLES: 'glibc.pthread.rseq=1' },
   directory: '/data/db',
   wrongPath: '/var/lib/mongodb',
   write(namespace, mark) {

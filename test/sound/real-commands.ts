@@ -33,6 +33,8 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
   'mongo-exporter': mongo,
 };
 
+const MONGO_ENV = Object.entries(mongo.env).map(([name, value]) => ({ name, value }));
+
 /** The made-up images only run a shell, and the clients of test/rows ask the container `main`. */
 const manifestTextOf = (name: string) =>
   JSON.stringify({ apiVersion: 'v1', kind: 'List', items: manifestsOf(name) })
@@ -40,7 +42,8 @@ const manifestTextOf = (name: string) =>
       /registry\.example\/shop\/files:1|percona\/mongodb_exporter:0.40/g,
       'localhost/busybox:1',
     )
-    .replace('"name":"server"', '"name":"main"');
+    .replace('"name":"server"', '"name":"main"')
+    .replace('"image":"mongo:8.0"', (image) => `${image},"env":${JSON.stringify(MONGO_ENV)}`);
 
 class SoundSet {
   readonly stage: Stage;

@@ -71,6 +71,11 @@ const EMPTY: Expected = {
   text: /empty, so the data may be elsewhere/,
   reason: 'Nothing tells an empty PVC from one that the program misses.',
 };
+const LEFT_RUNNING: Expected = {
+  columns: ['in-place'],
+  text: /is left running, because/,
+  reason: 'Its PVCs are empty, both now and in the backup.',
+};
 const unsaved = (...columns: ColumnName[]): Expected => ({
   columns,
   text: /has its append-only file turned off/,
@@ -92,7 +97,7 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
   'cache-no-pvc': {
     refusals: [{ columns: ['in-place'], text: /has none of its data/, reason: 'It has no PVC.' }],
   },
-  'cache-pvc': { empty: /./, warnings: [EMPTY, unsaved(...BACKUPS)] },
+  'cache-pvc': { empty: /./, warnings: [EMPTY, LEFT_RUNNING, unsaved(...BACKUPS)] },
   'client-url': { warnings: [ADDRESS] },
   'dump-loop': { empty: /^dumps/ },
   'empty-replica': { empty: /-1$/, warnings: [ADDRESS] },
@@ -102,9 +107,9 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
       guessed('The name of the image does not show that it differs from the official one.'),
     ],
   },
-  'lost-found': { empty: /./, warnings: [EMPTY] },
+  'lost-found': { empty: /./, warnings: [EMPTY, LEFT_RUNNING] },
   'monitor-target': { warnings: [ADDRESS] },
-  'new-empty': { empty: /./, warnings: [EMPTY] },
+  'new-empty': { empty: /./, warnings: [EMPTY, LEFT_RUNNING] },
   'own-region': {
     elsewhere: differing('own-region', { data: { REGION: 'b' } }),
     warnings: [

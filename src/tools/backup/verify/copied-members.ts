@@ -6,7 +6,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { readClusterIdentity, clusterOriginOf } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { emptyStartOf, joinRiskOf, type CopiedSet } from '../members/copy-risks.ts';
-import { mayReachCluster } from '../members/may-reach-cluster.ts';
+import { mayReachCluster, withAssumption } from '../members/may-reach-cluster.ts';
 import { lastCrashOf, type ObservedPod } from './plan/server-crash.ts';
 import type { Observation, VerificationVerdict } from './plan/verdict.ts';
 
@@ -21,12 +21,14 @@ export async function refuseJoiningCopy(
     if (!risk) continue;
     const namespace = namespaceOf(copied.original.set);
     const origin = clusterOriginOf(backup.info, await readClusterIdentity(client, namespace));
-    if (!(await mayReachCluster(client, { origin, namespace }))) continue;
+    const reach = await mayReachCluster(client, { origin, namespace });
+    if (!reach) continue;
+    const reason = withAssumption(risk.reason, reach);
     if (!risk.isCertain) {
-      warn(`warning: the copy may join the original, because ${risk.reason}`);
+      warn(`warning: the copy may join the original, because ${reason}`);
       continue;
     }
-    const message = `without isolation, the copy could join the original and damage it: ${risk.reason}`;
+    const message = `without isolation, the copy could join the original and damage it: ${reason}`;
     const action = 'omit --without-isolation, or verify in another cluster that is not linked';
     throw new OrdinalError('ORD_VERIFY_ISOLATION', message, { action });
   }
