@@ -16,9 +16,9 @@ import { headlessService, manifestOf, sized, SLEEP, TestSet, withMemory } from '
 
 const common = { profiles: ['hardened'], withoutController: true, onlyInFullRun: true } as const;
 
-async function type({ directory }: Stage, user: Api, line: string): Promise<string> {
+async function type({ directory, location }: Stage, user: Api, line: string): Promise<string> {
   const script = `words=("$@"); ordinal() { "\${words[@]}" "$@"; }; ${line}`;
-  const env = { KUBECONFIG: user.kubeconfig, HOME: directory };
+  const env = { ...user.variablesFor([location]), HOME: directory };
   const argv = ['bash', '-ec', script, 'bash', ...ordinalWords];
   return outputOf([line], await runCommand(argv, { env, cwd: directory, timeoutMs: 420_000 }));
 }
