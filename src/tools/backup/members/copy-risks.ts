@@ -53,9 +53,10 @@ export function emptyStartOf({ original, copy }: CopiedSet): string | undefined 
   if (name === copy.node.name && !name.includes(POD_IP)) return undefined;
   const shown = ({ node, set }: SetWithMembership) =>
     node?.name.replaceAll(OWN_ORDINAL, `${ordinalStart(set)}`);
+  const isSecret = original.node.isSecret || copy.node.isSecret;
   const change = name.includes(POD_IP)
     ? "has the pod's IP address"
-    : `changes from ${shown(original)} to ${shown(copy)}`;
+    : `changes${isSecret ? '' : ` from ${shown(original)} to ${shown(copy)}`}`;
   return `the broker in the copy of ${titleOf(original.set)} would start empty, because ${database} finds its data by its node name, which ${change}`;
 }
 

@@ -208,3 +208,12 @@ test.each<[string, Record<string, string>, boolean, boolean]>([
     expect(texts.map((text) => text !== undefined)).toEqual(wanted);
   },
 );
+
+test('a node name from a Secret is not printed', () => {
+  const stored = buildApplication({ ...rabbitWith(), envFrom: [{ secretRef: { name: 'db' } }] });
+  const data = { RABBITMQ_NODENAME: btoa('hidden') };
+  stored.push({ ...stored[1]!, kind: 'Secret', data } as never);
+  const copies = renameSet(stored, { set: stored[0], name: 'copy' });
+  const wanted = copies.map((object, index) => ({ object, original: stored[index]! }));
+  expect(emptyStartOf(copiedSetsOf(wanted, stored)[0]!)).toMatch(/node name, which changes$/);
+});

@@ -37,6 +37,13 @@ export interface StoredAddresses {
   readonly hasNoFailover: boolean;
 }
 
+interface NodeName {
+  readonly database: string;
+  readonly name: string;
+  /** A Secret has a part of the name, which therefore may not be printed. */
+  readonly isSecret: boolean;
+}
+
 export interface MembershipFacts {
   readonly hasSeveral: boolean;
   /** Why several members have to reach each other, as a clause. Undefined if nothing shows that. */
@@ -50,7 +57,7 @@ export interface MembershipFacts {
   /** The database because of which it is bound, if that is known. */
   readonly boundDatabase: string | undefined;
   /** The name of the node, for a server that finds its data by that name. */
-  readonly node: { readonly database: string; readonly name: string } | undefined;
+  readonly node: NodeName | undefined;
   /** Set if replicas keep the address of their primary in their data. */
   readonly primary: { readonly database: string; readonly setting: string } | undefined;
   /** The members record their leader outside their volumes: in these ConfigMaps, if any. */
@@ -87,11 +94,20 @@ export function membershipOf(set: AnySet, objects: readonly KubernetesObject[]):
     addresses,
     isBoundToName: boundDatabase !== undefined || records.length > 0 || !!dataRecordsOf(set),
     boundDatabase,
-    node: broker && { database: broker.database, name: nodeNameIn(settings, set) },
+    node: broker && { database: broker.database, ...nodeNameOf(set, settings, near) },
     primary: replicated && { database: replicated.database, setting: replicated.primarySetting! },
     coordination: isPatroni || records.length > 0 ? { records } : undefined,
     electionRole: role && nameOf(role),
   };
+}
+
+function nodeNameOf(set: AnySet, settings: string, near: readonly KubernetesObject[]) {
+  const name = nodeNameIn(settings, set);
+  const open = memberSettingsOf(
+    set,
+    near.filter(({ kind }) => kind !== 'Secret'),
+  );
+  return { name, isSecret: name !== nodeNameIn(open.used, set) };
 }
 
 /** A set that is scaled to zero has the members whose PVCs it has left. */
