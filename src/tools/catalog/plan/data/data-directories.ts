@@ -135,8 +135,8 @@ function directoriesIn(server: DatabaseContainer): Directory[] {
   return parts ? [...parts, ...further] : [main, ...further, ...mountedInside(main, server)];
 }
 
-/** Undefined if the entrypoint does not run, or finds a configuration file of the user. */
-function generatedPathOf({ generated }: FurtherFiles, server: DatabaseContainer) {
+/** Undefined if the entrypoint does not run, or finds a setting or a file of the user. */
+function generatedPathOf({ generated, setting }: FurtherFiles, server: DatabaseContainer) {
   const { container, database, workload } = server;
   if (!generated || imageFamilyOf(container.image, database) !== 'official') return undefined;
   if (container.command && !commandLineOf(server).includes('entrypoint')) return undefined;
@@ -147,8 +147,9 @@ function generatedPathOf({ generated }: FurtherFiles, server: DatabaseContainer)
       allContainers(workload).some(
         (other) => other !== container && other.volumeMounts?.some((mount) => mount.name === name),
       ));
-  const hasOtherFile = /\.cfg\b|CONF_DIR=|ZOOCFG/.test(settingsText(server));
-  return hasOtherFile || container.volumeMounts?.some(isMounted) ? undefined : generated.directory;
+  const settings = settingsText(server);
+  const isOverridden = setting.test(settings) || /\.cfg\b|CONF_DIR=|ZOOCFG/.test(settings);
+  return isOverridden || container.volumeMounts?.some(isMounted) ? undefined : generated.directory;
 }
 
 /** Only the command tells where such a server has its files, and its image may differ from ours. */
