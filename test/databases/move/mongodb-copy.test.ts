@@ -61,7 +61,7 @@ test('a copy says that it serves no reads, and the step of the reference makes i
   const restored = await succeeds(`ordinal restore ${source} --new-namespace rehearsal --isolated`);
   expect(restored).toContain('serves no reads');
   await succeeds('kubectl rollout status sts/db -n rehearsal --timeout 5m');
-  await expect(ask('rehearsal', COUNT, 'shop')).rejects.toThrow(/not (primary|master)/i);
+  await expect(ask('rehearsal', COUNT, 'shop')).rejects.toThrow(/NotPrimaryOrSecondary/);
 
   const page = readFileSync('docs/reference/copy.md', 'utf8');
   const [, step = ''] = /db\.adminCommand\((.*)\)'/.exec(page) ?? [];
