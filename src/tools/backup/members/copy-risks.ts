@@ -73,7 +73,10 @@ export function copiedSetsOf(
   });
 }
 
-export const withMembership = (set: AnySet, objects: readonly KubernetesObject[]) => ({
+export const withMembership = (
+  set: AnySet,
+  objects: readonly KubernetesObject[],
+): SetWithMembership => ({
   set,
   ...membershipOf(set, objects),
 });
