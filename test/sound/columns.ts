@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { claimNames } from '../../src/core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
-import type { AnySet } from '../../src/core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../src/core/api/ordinal/any-set.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { errorMessage } from '../../src/core/base/errors.ts';
 import { judgeEmptiness } from '../../src/core/volume-guard/plan/judge-emptiness.ts';
@@ -13,7 +13,6 @@ import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/roll
 import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';
 import { reviewApply } from '../../src/tools/apply/review.ts';
 import { backup } from '../../src/tools/backup/create/backup.ts';
-import { isSet } from '../../src/tools/backup/objects/set-objects.ts';
 import type { RestoreOptions } from '../../src/tools/backup/restore/restore-options.ts';
 import { planRestore, restore } from '../../src/tools/backup/restore/restore.ts';
 import { verifyBackup } from '../../src/tools/backup/verify/verify.ts';

@@ -2,8 +2,7 @@
 // The word `hidden` is only in Secrets, and must reach no message.
 import type { Container } from '../../src/core/api/generated/types.ts';
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
-import type { AnySet } from '../../src/core/api/ordinal/any-set.ts';
-import { isSet } from '../../src/tools/backup/objects/set-objects.ts';
+import { type AnySet, isSet } from '../../src/core/api/ordinal/any-set.ts';
 import type { Application, ColumnName } from './columns.ts';
 import { manifestsOf } from './sound-sets.ts';
 

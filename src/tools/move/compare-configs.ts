@@ -4,7 +4,7 @@ import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { configMaps, secrets } from '../../core/api/resources.ts';
-import { overrideVariantsOf } from '../backup/objects/set-objects.ts';
+import { overrideVariantsOf } from '../../core/workload/plan/pod-specs.ts';
 import {
   configDifferenceOf,
   configsOfPods,

@@ -24,7 +24,7 @@ import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
-import { overrideVariantsOf } from '../backup/objects/set-objects.ts';
+import { overrideVariantsOf } from '../../core/workload/plan/pod-specs.ts';
 import { beginMove, reversing, type BeginMoveOptions } from './begin.ts';
 import { createTargetObjects } from './bring-objects.ts';
 import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './finish-move.ts';

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
+import { viewNamespace } from '../../../src/tools/backup/objects/namespace-view.ts';
 import {
   findUnfinishedRestores,
   finishOrUndoInstructions,
 } from '../../../src/tools/backup/plan/unfinished-restore.ts';
-import { viewNamespace } from '../../../src/tools/backup/restore/claims/claim-facts.ts';
 import { originalsOf } from '../../../src/tools/backup/restore/plan/copy-record.ts';
 import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';

@@ -9,6 +9,8 @@ import type {
   StatefulSetSpec,
   StatefulSetStatus,
 } from '../generated/types.ts';
+import { groupKindOf } from '../meta/group-kind.ts';
+import type { KubernetesObject } from '../meta/object.ts';
 import type {
   ordinalSetOrdinalsFields,
   ordinalSetRollingUpdateFields,
@@ -101,3 +103,7 @@ export const ordinalSets = defineBuiltinResource<AnySet>(
   ['ordinalsets', 'OrdinalSet'],
   { shortNames: ['oset'], categories: ['all'], subresources: ['status', 'scale'] },
 );
+
+export function isSet(object: KubernetesObject): object is AnySet {
+  return ['apps/StatefulSet', `${ORDINAL_GROUP}/OrdinalSet`].includes(groupKindOf(object));
+}

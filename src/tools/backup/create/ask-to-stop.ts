@@ -1,12 +1,14 @@
 // Asks for the reasons against a stop that concern a backup without snapshots.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { namespaceOf } from '../../../core/api/meta/object.ts';
+import { namespaceOf, keyOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { poll } from '../../../core/client/poll.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import type { MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { UNREADY_MS_MAX } from '../../stops/plan/other-members.ts';
 import type { StopObjection } from '../../stops/plan/stop-facts.ts';
 import { reasonsAgainstStop, type StopReason } from '../../stops/plan/stop-reasons.ts';
@@ -63,5 +65,26 @@ export class CannotRestart extends OrdinalError {
     super('ORD_BACKUP_STOP', `${message}; its volumes cannot be copied while it writes`, {
       action: `${action}, or use snapshots`,
     });
+  }
+}
+
+/** Throws OrdinalError `ORD_BACKUP_STOP` if no wait would make it safe to stop the member. */
+export function refuseUnstoppable(set: AnySet, { name, template, pod }: MemberBlueprint): void {
+  const refuse = (reason: string, action: string) => {
+    const message = `cannot stop ${name} of ${set.kind} ${keyOf(set)} for the backup: ${reason}`;
+    throw new OrdinalError('ORD_BACKUP_STOP', message, { action });
+  };
+  if (template.spec?.nodeName) {
+    refuse(
+      'its template sets nodeName, so it would start again during the copy',
+      'use a nodeSelector instead of nodeName',
+    );
+  }
+  const isOutdated = pod && reasonsAgainstStop({ set, pod }, ['outdated-template']).length > 0;
+  if (isOutdated && set.spec?.updateStrategy?.type === 'OnDelete') {
+    refuse(
+      'with the OnDelete strategy it would return with the new template',
+      'finish the update first, or revert the template',
+    );
   }
 }

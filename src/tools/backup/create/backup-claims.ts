@@ -1,5 +1,6 @@
 // Writes the data of all PVCs of a backup, each in the best way that its volume allows.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   isTerminating,
   keyOf,
@@ -15,11 +16,12 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
+import { podTemplateOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
-import { byNamespace, claimUsers, podTemplateOf } from '../objects/claim-users.ts';
+import { byNamespace, claimUsers } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { isClaim, isUnexpectedObjectError } from '../objects/stored-objects.ts';
+import { isUnexpectedObjectError } from '../objects/stored-objects.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
 import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';

@@ -1,4 +1,5 @@
 // Decides which objects go into a backup, and what it has to report about the others.
+import { groupKindOf, isClaim, isVolume } from '../../../core/api/meta/group-kind.ts';
 import {
   isTerminating,
   keyOf,
@@ -6,13 +7,14 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { MEMBERS_MAX } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { namedPodTemplatesOf, podSpecsOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { DividedSet, LeftOutItem } from '../format/backup-format.ts';
-import { isClaimOfActiveMember, namedClaims, namedPodTemplatesOf } from '../objects/claim-users.ts';
+import { isClaimOfActiveMember, namedClaims } from '../objects/claim-users.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import {
@@ -24,17 +26,10 @@ import {
 } from '../objects/read-objects.ts';
 import { readRollouts } from '../objects/rollouts.ts';
 import { CLAIM_SUBJECT, isSetName, otherKindHint, type SetName } from '../objects/set-name.ts';
-import { isMemberClaim, isSet } from '../objects/set-objects.ts';
-import { podSpecsOf, sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
+import { isMemberClaim } from '../objects/set-objects.ts';
+import { sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
-import {
-  groupKindOf,
-  isClaim,
-  isBackedUp,
-  isUserCreated,
-  isVolume,
-  titleOf,
-} from '../objects/stored-objects.ts';
+import { isBackedUp, isUserCreated, titleOf } from '../objects/stored-objects.ts';
 import { isRehearsalPolicy } from '../plan/isolation-policy.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 

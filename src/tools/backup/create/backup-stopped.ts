@@ -9,7 +9,12 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { obstacleToStop, CannotRestart, wouldLoseDatabase } from './ask-to-stop.ts';
+import {
+  obstacleToStop,
+  CannotRestart,
+  wouldLoseDatabase,
+  refuseUnstoppable,
+} from './ask-to-stop.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
 import {
   preCopyWhileRunning,
@@ -26,7 +31,6 @@ import {
   type BackedUpApplication,
   type SetMember,
 } from './plan-copies.ts';
-import { refuseUnstoppable } from './plan-stop.ts';
 import { stoppableDeployments } from './stop-deployment.ts';
 import { stoppableMember, awaitOtherMembers, obstacleInOtherClusters } from './stop-member.ts';
 import { discardVolumes } from './write-volumes.ts';

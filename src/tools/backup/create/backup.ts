@@ -1,4 +1,5 @@
 // Backs up the objects of a set or a cluster, and the data of their PVCs, while everything runs.
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -19,7 +20,6 @@ import { readNamespaceFacts } from '../objects/namespace-facts.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { withoutOutdatedMemberRevisions } from '../objects/rollouts.ts';
 import { isSetName, readBackupSubject, setKeyOf } from '../objects/set-name.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 import { isPattern } from '../plan/namespace-patterns.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { explainFullTarget } from '../storage/full-target.ts';

@@ -2,8 +2,8 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import { controllerOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { isMemberClaim, isSet } from '../objects/set-objects.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
+import { isMemberClaim } from '../objects/set-objects.ts';
 import type { ClaimGroup } from './snapshots.ts';
 
 /**

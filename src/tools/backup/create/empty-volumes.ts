@@ -8,6 +8,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import {
   ACCEPT_DATA_OUTSIDE,
   acceptsDataOutside,
@@ -26,7 +27,7 @@ import {
   type KnownObjects,
 } from '../../catalog/plan/data/workload.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
-import { namedPodTemplatesOf, type ClaimUser } from '../objects/claim-users.ts';
+import type { ClaimUser } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import { writesTo } from './plan-stop.ts';

@@ -1,19 +1,20 @@
 // Finds the databases whose data a copy of their PVCs would lack, before and after that copy.
 import type { Pod } from '../../../core/api/generated/types.ts';
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { keyOf, namespaceOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { HelperPodRequirements } from '../../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { podTemplateOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { DataOutside } from '../../catalog/plan/data/data-outside.ts';
 import { serversOfPod } from '../../catalog/plan/data/servers.ts';
 import { lookForOwnFiles } from '../../stops/find-own-files.ts';
 import { readDataOutside } from '../../stops/read-databases.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
-import { byNamespace, claimUsers, podTemplateOf, type ClaimUser } from '../objects/claim-users.ts';
+import { byNamespace, claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { knownObjectsOf } from '../objects/known-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 import {
   emptyVolumeWarnings,
   mayWriteOnStop,

@@ -3,12 +3,13 @@ import { createReadStream } from 'node:fs';
 import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { bytesMaxOf, OBJECTS_FILE } from '../format/backup-format.ts';
 import { piecesOf, type FileContent } from '../format/content.ts';
 import type { Encryption } from '../format/encryption.ts';
 import { countCopiedText, textLengthOf } from '../objects/large-texts.ts';
-import { isClaim, withoutClusterFields } from '../objects/stored-objects.ts';
+import { withoutClusterFields } from '../objects/stored-objects.ts';
 import { withNamedVolume } from '../restore/plan/own-volume.ts';
 
 /** Objects with less text than this are encoded once and kept in memory, which is faster. */

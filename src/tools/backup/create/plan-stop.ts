@@ -6,10 +6,8 @@ import type {
   PodTemplateSpec,
 } from '../../../core/api/generated/types.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
-import { isControlledBy, keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { isControlledBy, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { OrdinalError } from '../../../core/base/errors.ts';
-import type { MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { isUp, MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
 import { othersOf, selectsPod, staysUnready } from '../../stops/plan/other-members.ts';
@@ -49,27 +47,6 @@ export function writesTo(
 export function isLeaderPod({ spec }: AnySet, { metadata }: Pod): boolean {
   const selector = parsedSelector(spec?.leader?.selector);
   return selector !== undefined && matches(selector, metadata.labels);
-}
-
-/** Throws OrdinalError `ORD_BACKUP_STOP` if no wait would make it safe to stop the member. */
-export function refuseUnstoppable(set: AnySet, { name, template, pod }: MemberBlueprint): void {
-  const refuse = (reason: string, action: string) => {
-    const message = `cannot stop ${name} of ${set.kind} ${keyOf(set)} for the backup: ${reason}`;
-    throw new OrdinalError('ORD_BACKUP_STOP', message, { action });
-  };
-  if (template.spec?.nodeName) {
-    refuse(
-      'its template sets nodeName, so it would start again during the copy',
-      'use a nodeSelector instead of nodeName',
-    );
-  }
-  const isOutdated = pod && reasonsAgainstStop({ set, pod }, ['outdated-template']).length > 0;
-  if (isOutdated && set.spec?.updateStrategy?.type === 'OnDelete') {
-    refuse(
-      'with the OnDelete strategy it would return with the new template',
-      'finish the update first, or revert the template',
-    );
-  }
 }
 
 export interface StopInput {

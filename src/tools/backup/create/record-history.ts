@@ -1,4 +1,5 @@
 // Adds the volumes of a new backup and the breaks in their history to its description.
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { keyOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
@@ -7,7 +8,6 @@ import { inOrderOfTime, overtakenBackup } from '../format/future-backups.ts';
 import { mayLackClaimData } from '../format/left-out.ts';
 import { byNamespace } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 import { findHistoryBreaks, unrecordedBackups } from '../retention/find-breaks.ts';
 import {
   historyBreakText,

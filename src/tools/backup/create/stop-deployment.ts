@@ -1,6 +1,7 @@
 // Stops the Deployments that write to a PVC, by evictions. The anti-affinity of a helper pod keeps
 // their new pods pending, so they return by themselves if the command is killed.
 import type { Deployment, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { groupKindOf } from '../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   nameOf,
@@ -18,7 +19,7 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { selectsPod } from '../../stops/plan/other-members.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { groupKindOf, isTemporaryObject, titleOf } from '../objects/stored-objects.ts';
+import { isTemporaryObject, titleOf } from '../objects/stored-objects.ts';
 import { forbidsStopping, writesTo } from './plan-stop.ts';
 import {
   markOutgoing,

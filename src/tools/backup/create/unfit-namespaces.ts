@@ -1,11 +1,11 @@
 // Finds the namespaces that would stop the backup of a whole cluster, before any volume is copied.
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { allObjectsText } from '../format/left-out.ts';
 import { byNamespace, claimUsers } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 import { areObjectsSmall, OBJECTS_BYTES_MAX, storedBytesOf } from './objects-file.ts';
 import { volumeRecords } from './volume-records.ts';
 

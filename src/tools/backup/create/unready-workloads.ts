@@ -1,8 +1,10 @@
 // Finds the workloads that are not ready when a backup ends. Such a backup may hold a configuration
 // that does not start, so an earlier one is kept beside it.
 import type { Deployment, Pod } from '../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { localMembersOf } from '../../stops/plan/other-members.ts';
@@ -10,8 +12,6 @@ import { scopeName } from '../format/backup-format.ts';
 import { byNamespace } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { setKeyOf } from '../objects/set-name.ts';
-import { isSet } from '../objects/set-objects.ts';
-import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import {
   claimWorkloads,
   isPodOf,

@@ -1,27 +1,27 @@
 // Describes the volumes of a new backup, so that later backups can tell whether they continue it.
 // Pure.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { dataOriginOf } from '../../../core/api/ordinal/data-origin.ts';
 import {
   activeOrdinalsOf,
   claimName,
   memberClaimParts,
 } from '../../../core/api/ordinal/members.ts';
+import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { scopeName, sha256 } from '../format/backup-format.ts';
 import type { VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
-import { namedClaims, namedPodTemplatesOf } from '../objects/claim-users.ts';
+import { namedClaims } from '../objects/claim-users.ts';
 import { releaseOf } from '../objects/helm-release.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { setKeyOf } from '../objects/set-name.ts';
-import { isSet } from '../objects/set-objects.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 
 const NO_DATA: VolumeMeasure = { storedBytes: 0, compression: '', files: 0, fileBytes: 0 };
 /**

@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { findPruneExpression } from '../../../core/volume-copy/archive-scripts.ts';
 import { mountPathOf, outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
-import { archiveFormatOf } from '../objects/claim-users.ts';
+import { archiveFormatOf } from '../format/volume-data.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 
 /**

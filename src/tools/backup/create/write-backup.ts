@@ -1,10 +1,12 @@
 // Stores one backup: its objects, the data of its volumes and its description.
+import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   namespaceOf,
   nameOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
@@ -47,8 +49,6 @@ import type { WriteTotals } from '../format/volume-data.ts';
 import type { PreviousBackup } from '../format/volume-index.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
-import { isSet } from '../objects/set-objects.ts';
-import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import { lastBackupsWhenReady } from '../retention/last-ready.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { removeExpiredBackups } from '../retention/remove-old.ts';

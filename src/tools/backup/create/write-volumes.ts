@@ -7,9 +7,8 @@ import { mountPathOf, type Shell } from '../../../core/volume-copy/helper-job.ts
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { checkTools, readArchive } from '../../../core/volume-copy/volume-archive.ts';
 import { indexFile, volumeFilesOf } from '../format/backup-format.ts';
-import type { MountedClaims, VolumeWriter } from '../format/volume-data.ts';
+import { type MountedClaims, type VolumeWriter, archiveFormatOf } from '../format/volume-data.ts';
 import { fingerprinter, readIndex } from '../format/volume-index.ts';
-import { archiveFormatOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { PartWriter, type BackupOutput, type PartWriterOptions } from './part-writer.ts';

@@ -4,8 +4,8 @@ import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { COMMAND_FAILED } from '../plan/failed-command.ts';
 import type { BackupLocation } from '../storage/backup-location.ts';
-import { COMMAND_FAILED } from '../verify/plan/verdict.ts';
 import { ignoreDamaged, isArchived, VERIFICATION_FILE } from './backup-format.ts';
 
 export interface Verification {

@@ -1,6 +1,7 @@
 // The interface between backups and the format that has the data of their volumes: Ordinal's own
 // archives, or restic. Selection, stopping, blockers, verification and retention lie above it.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { HelperPodRequirements, Shell } from '../../../core/volume-copy/helper-job.ts';
@@ -144,3 +145,5 @@ export interface ExternalVolumeStore {
   /** Frees the space of deleted backups, and checks a share of the data. */
   maintain(namespace: string | undefined): Promise<MaintenanceResult[]>;
 }
+
+export const archiveFormatOf = (claim: PersistentVolumeClaim) => (isBlock(claim) ? 'raw' : 'tar');

@@ -1,11 +1,10 @@
 // What goes wrong when another set gets the data of members that know each other. Pure.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalStart } from '../../../core/api/ordinal/members.ts';
-import { isSet } from '../objects/set-objects.ts';
 import { titleOf } from '../objects/stored-objects.ts';
+import { owningDatabaseOf } from '../restore/copies/databases-of-set.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
-import { owningDatabaseOf } from '../restore/operators/own-databases.ts';
 import { OWN_ORDINAL, POD_IP } from './member-settings.ts';
 import { membershipOf, type MembershipFacts } from './membership.ts';
 

@@ -3,13 +3,12 @@
 import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { overrideVariantsOf, containersOf } from '../../../core/workload/plan/pod-specs.ts';
 import {
   entriesOf,
   readSettings,
   type SettingSources,
 } from '../../catalog/plan/data/container-settings.ts';
-import { overrideVariantsOf } from '../objects/set-objects.ts';
-import { containersOf } from '../objects/shared-volumes.ts';
 import { usedSettingsOf, type UsedSettings } from './used-settings.ts';
 
 /** Stands for the ordinal of the member that reads the settings, as in `db-OWN`. */

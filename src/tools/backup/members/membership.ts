@@ -1,5 +1,6 @@
 // The one answer to whether the members of a set depend on each other, and how they are named.
 // Copies, refreshes, verifications and moves ask it. Pure.
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
@@ -14,11 +15,9 @@ import {
   PEER_FACTS,
   type StoredPeers,
 } from '../../catalog/plan/peers.ts';
-import { isClaim } from '../objects/stored-objects.ts';
-import { databasesOfSet } from '../restore/copies/databases-of-set.ts';
+import { databasesOfSet, owningDatabaseOf } from '../restore/copies/databases-of-set.ts';
 import { runsPatroni } from '../restore/copies/patroni.ts';
-import { isCoordinationRecord } from '../restore/in-place/coordination-records.ts';
-import { owningDatabaseOf } from '../restore/operators/own-databases.ts';
+import { isCoordinationRecord } from './coordination-record.ts';
 import {
   addressFormIn,
   listsPeers,

@@ -13,7 +13,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import {
   memberClaimParts,
   podNameOf,
@@ -21,9 +21,8 @@ import {
 } from '../../../core/api/ordinal/members.ts';
 import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
+import { namedPodTemplatesOf, podTemplateOf } from '../../../core/workload/plan/pod-specs.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { isSet } from './set-objects.ts';
-import { groupKindOf } from './stored-objects.ts';
 
 export interface ClaimUser {
   readonly member: MemberBlueprint;
@@ -87,29 +86,9 @@ export function podsUsing(claims: readonly PersistentVolumeClaim[], pods: readon
   return pods.filter((pod) => pod.spec?.nodeName && !isTerminal(pod) && uses(pod));
 }
 
-interface Workload {
-  readonly spec?: {
-    readonly template?: PodTemplateSpec;
-    readonly jobTemplate?: Workload;
-  };
-}
-
-export function namedPodTemplatesOf(
-  object: KubernetesObject,
-): [name: string, template: PodTemplateSpec][] {
-  const kind = groupKindOf(object);
-  if (kind === '/Pod') return [[nameOf(object), object as Pod]];
-  if (!/^(apps|batch)\//.test(kind)) return [];
-  const { spec } = object as Workload;
-  const template = spec?.template ?? spec?.jobTemplate?.spec?.template;
-  return template ? [[`${object.kind} ${nameOf(object)}`, template]] : [];
-}
-
 /** Describes the PVCs in the form that `mountAll` takes. */
 export const mountRequestsOf = (claims: readonly PersistentVolumeClaim[]) =>
   claims.map((claim) => ({ claim: nameOf(claim), isRaw: isBlock(claim) }));
-
-export const archiveFormatOf = (claim: PersistentVolumeClaim) => (isBlock(claim) ? 'raw' : 'tar');
 
 export function byNamespace(claims: readonly PersistentVolumeClaim[]): PersistentVolumeClaim[][] {
   const namespaces = new Set(claims.map(namespaceOf));
@@ -123,10 +102,6 @@ export function isClaimOfActiveMember(claim: PersistentVolumeClaim, set: AnySet)
   if (!parts || namespaceOf(claim) !== namespaceOf(set)) return false;
   return activeOrdinalsOf(set).includes(Number(parts.ordinal));
 }
-
-/** Like `namedPodTemplatesOf`, but also for an OrdinalSet. */
-export const podTemplateOf = (object: KubernetesObject): PodTemplateSpec | undefined =>
-  isSet(object) ? object.spec?.template : namedPodTemplatesOf(object)[0]?.[1];
 
 /** Changes the pod spec of a pod or of a workload's template. Other objects stay as they are. */
 export function withPodSpec<T extends KubernetesObject>(

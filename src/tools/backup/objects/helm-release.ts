@@ -1,5 +1,6 @@
 // What Helm 3 and 4 store about a release: a Secret or a ConfigMap for each revision. Pure.
 import type { Secret } from '../../../core/api/generated/types.ts';
+import { apiGroupOf } from '../../../core/api/meta/group-kind.ts';
 import {
   isReleaseRecord,
   releaseNameOf,
@@ -7,7 +8,6 @@ import {
 } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
-import { apiGroupOf } from './stored-objects.ts';
 
 export const isHelmRecord = (object: KubernetesObject) =>
   isReleaseRecord(object) &&

@@ -1,12 +1,14 @@
 // The objects that belong to what a backup or a restore names. Pure.
+import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
+import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { scopeName } from '../format/backup-format.ts';
-import { namedPodTemplatesOf } from './claim-users.ts';
 import { isHelmRecordOf, isRenderedBy } from './helm-release.ts';
 import {
   isDatabaseCustomResource,
@@ -14,8 +16,7 @@ import {
   operatedObjects,
 } from './operated-objects.ts';
 import { CLAIM_SUBJECT, setKeyOf, type SetName } from './set-name.ts';
-import { isSet, setObjects, workloadObjects } from './set-objects.ts';
-import { groupKindOf, isClaim } from './stored-objects.ts';
+import { setObjects, workloadObjects } from './set-objects.ts';
 
 const isDeployment = (object: KubernetesObject) => groupKindOf(object) === 'apps/Deployment';
 

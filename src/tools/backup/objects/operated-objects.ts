@@ -1,5 +1,6 @@
 // Finds the objects that belong to an operator's custom resource, such as a Cassandra, and decides
 // which of them are restored. Pure.
+import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   isControlledBy,
@@ -8,7 +9,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 import { isCustom } from '../../catalog/plan/judge-recovery.ts';
 import {
@@ -18,8 +19,7 @@ import {
   withPodLabels,
 } from './renamed-objects.ts';
 import type { SetName } from './set-name.ts';
-import { isSet, setObjects } from './set-objects.ts';
-import { groupKindOf, isClaim } from './stored-objects.ts';
+import { setObjects } from './set-objects.ts';
 
 /**
  * Returns the named object and all objects that belong to it, or an empty list if it is missing. An

@@ -7,7 +7,7 @@ import {
   qualifiedResource,
   StatusError,
 } from '../../../core/api/meta/status-error.ts';
-import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalSets, type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { networkPolicies } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
@@ -30,11 +30,11 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { discoverKinds } from '../../../core/client/served-kinds.ts';
 import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
+import { overrideVariantsOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { kindsOfLatestRevision, renderedKinds } from './helm-release.ts';
 import { countCopiedText, textLengthOf } from './large-texts.ts';
 import type { SetName } from './set-name.ts';
-import { isSet, overrideVariantsOf } from './set-objects.ts';
 import { isBackedUp, isBackedUpKind, isTemporaryObject } from './stored-objects.ts';
 
 /** Besides its PVCs, objects of these kinds may belong to a set. */

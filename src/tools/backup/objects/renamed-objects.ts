@@ -1,6 +1,7 @@
 // Gives the objects of a backup other names, so that a restored copy can run beside the original.
 // Pure.
 import type { RoleBinding, Service } from '../../../core/api/generated/types.ts';
+import { groupKindOf } from '../../../core/api/meta/group-kind.ts';
 import { HELM_RELEASE_NAMESPACE } from '../../../core/api/meta/helm-release.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
@@ -11,12 +12,11 @@ import {
   type JsonObject,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 import { POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
 import { NAMED_VOLUME_ANNOTATION } from '../restore/plan/own-volume.ts';
-import { isSet, ordinalInName } from './set-objects.ts';
-import { groupKindOf } from './stored-objects.ts';
+import { ordinalInName } from './set-objects.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const NAMESPACE_LABEL = 'kubernetes.io/metadata.name';

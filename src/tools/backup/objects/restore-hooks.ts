@@ -1,7 +1,7 @@
 // Velero's restore hooks, which an application may rely on and which Ordinal does not run. Pure.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { namedPodTemplatesOf } from './claim-users.ts';
-import { isSet } from './set-objects.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
+import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { titleOf } from './stored-objects.ts';
 
 const RESTORE_HOOK = /^(init|post)\.hook\.restore\.velero\.io\/(command|container-image)$/;

@@ -12,7 +12,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
-import { type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { revisionForNewPod } from '../../../statefulset/controller/plan/new-pod.ts';
@@ -29,7 +29,7 @@ import {
   type MemberRevisions,
 } from './member-revisions.ts';
 import type { ReadObjects } from './read-objects.ts';
-import { isRevision, ordinalInName, setWithRevisionTemplate, isSet } from './set-objects.ts';
+import { isRevision, ordinalInName, setWithRevisionTemplate } from './set-objects.ts';
 import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
 
 /** On the stored revision of a set whose update was undone: all members run this revision. */

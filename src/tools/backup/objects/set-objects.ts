@@ -11,6 +11,7 @@ import type {
   Service,
   ServiceAccount,
 } from '../../../core/api/generated/types.ts';
+import { groupKindOf } from '../../../core/api/meta/group-kind.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import {
   isControlledBy,
@@ -18,12 +19,12 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { ORDINAL_GROUP, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
-import { mergeTemplate } from '../../../core/api/ordinal/overrides.ts';
 import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
+import { overrideVariantsOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { SetName } from './set-name.ts';
-import { accountOfToken, groupKindOf } from './stored-objects.ts';
+import { accountOfToken } from './stored-objects.ts';
 
 /** The set and the objects that belong to it; nothing if the set is not among `objects`. */
 export function setObjects(
@@ -60,25 +61,6 @@ export function setWithRevisionTemplate(set: AnySet, { data }: ControllerRevisio
   if (!set.spec || !stored) return set;
   const { $patch: _directive, ...template } = stored;
   return { ...set, spec: { ...set.spec, template } };
-}
-
-/** The set, and its variant for each override, whose members may use other objects. */
-export function overrideVariantsOf(set: AnySet): AnySet[] {
-  const { spec } = set;
-  const variants = (spec?.overrides ?? []).flatMap(({ template }) => {
-    try {
-      return spec && template
-        ? [{ ...set, spec: { ...spec, template: mergeTemplate(spec.template, template) } }]
-        : [];
-    } catch {
-      return []; // no member runs with it
-    }
-  });
-  return [set, ...variants];
-}
-
-export function isSet(object: KubernetesObject): object is AnySet {
-  return ['apps/StatefulSet', `${ORDINAL_GROUP}/OrdinalSet`].includes(groupKindOf(object));
 }
 
 function belongingTo(set: AnySet, near: readonly KubernetesObject[]) {

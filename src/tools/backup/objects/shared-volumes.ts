@@ -1,9 +1,7 @@
 // Finds the volumes that a pod template names directly, such as `hostPath` and `nfs`. No backup
 // stores their files, and a copy of the workload would share them with the original. Pure.
-import type { Container, PodSpec, Volume } from '../../../core/api/generated/types.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { podTemplateOf } from './claim-users.ts';
-import { isSet, overrideVariantsOf } from './set-objects.ts';
+import type { PodSpec, Volume } from '../../../core/api/generated/types.ts';
+import { containersOf } from '../../../core/workload/plan/pod-specs.ts';
 
 /** The volume types that are private to one pod or one namespace. */
 const PRIVATE_TYPES = new Set([
@@ -16,17 +14,6 @@ const PRIVATE_TYPES = new Set([
   'projected',
   'secret',
 ]);
-
-/** The specs of a workload's pods, with one for each override of a set. */
-export const podSpecsOf = (object: KubernetesObject): PodSpec[] =>
-  (isSet(object) ? overrideVariantsOf(object) : [object]).flatMap(
-    (one) => podTemplateOf(one)?.spec ?? [],
-  );
-
-export const containersOf = (spec: PodSpec): Container[] => [
-  ...(spec.initContainers ?? []),
-  ...spec.containers,
-];
 
 const typeOf = (volume: Volume) => Object.keys(volume).find((key) => key !== 'name') ?? 'emptyDir';
 

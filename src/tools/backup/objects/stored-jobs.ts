@@ -1,11 +1,11 @@
 // Keeps a restore from running Jobs again, and writes the notes that name the affected Jobs. Pure.
 import type { Job } from '../../../core/api/generated/types.ts';
+import { groupKindOf } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { byNamespace } from './claim-users.ts';
 import {
-  groupKindOf,
   isTemporaryObject,
   isFinishedPodOrJob,
   isRecreatedByController,

@@ -6,10 +6,10 @@ import type {
   JobCondition,
   ObjectMeta,
   PersistentVolume,
-  PersistentVolumeClaim,
   Pod,
   Secret,
 } from '../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim, isVolume } from '../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   isTerminating,
@@ -98,19 +98,8 @@ const RECREATED_BY: Readonly<Record<string, RegExp>> = {
 const TOKEN_TYPE = 'kubernetes.io/service-account-token';
 const TOKEN_ACCOUNT = 'kubernetes.io/service-account.name';
 
-type Typed = Pick<KubernetesObject, 'apiVersion' | 'kind'>;
-
-export const apiGroupOf = ({ apiVersion }: Typed) =>
-  apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
-/** `apps/StatefulSet`, `/Secret`. */
-export const groupKindOf = (object: Typed) => `${apiGroupOf(object)}/${object.kind}`;
 /** `Secret shop/password`, for messages. */
 export const titleOf = (object: KubernetesObject) => `${object.kind} ${keyOf(object)}`;
-
-export const isClaim = (object: KubernetesObject): object is PersistentVolumeClaim =>
-  groupKindOf(object) === '/PersistentVolumeClaim';
-export const isVolume = (object: KubernetesObject): object is PersistentVolume =>
-  groupKindOf(object) === '/PersistentVolume';
 
 /** An object that Ordinal does not expect causes such an error, and a full target never does. */
 export const isUnexpectedObjectError = (error: unknown): error is Error =>

@@ -26,13 +26,13 @@ import {
   type ResticSnapshot,
   type SecondsRange,
 } from '../format/restic-snapshot.ts';
-import type {
-  MountedClaims,
-  StoppableClaims,
-  WriteTotals,
-  VolumeWriter,
+import {
+  type MountedClaims,
+  type StoppableClaims,
+  type WriteTotals,
+  type VolumeWriter,
+  archiveFormatOf,
 } from '../format/volume-data.ts';
-import { archiveFormatOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 import { verifySnapshotReadable } from './damage-marks.ts';
 import { runWithDelayedRead } from './gate.ts';

@@ -8,7 +8,7 @@ import {
   nameOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { KindFinder } from '../../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -17,7 +17,6 @@ import { isActive } from '../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { isLeaderPod } from '../create/plan-stop.ts';
 import type { SetName } from '../objects/set-name.ts';
-import { isSet } from '../objects/set-objects.ts';
 import { awaitWorkingPods, type ExpectedPod } from './await-working.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from './blockers/claim-workloads.ts';
 import { liveSet, type RestoredMember } from './in-place/restored-members.ts';

@@ -1,7 +1,7 @@
 // Warns when a set now has fewer members than its backup. The data may need all of them, as voters
 // or as shards, and a restore does not scale the set.
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import { isStopped } from '../../../core/api/ordinal/any-set.ts';
+import { isStopped, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { commandOf, quoted } from '../../../core/base/pure/command.ts';
@@ -9,7 +9,6 @@ import type { Client } from '../../../core/client/client.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
-import { isSet } from '../objects/set-objects.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import { restoreArguments } from '../plan/restore-record.ts';
 import { storedSubject, stallNote } from './in-place/in-place-plan.ts';

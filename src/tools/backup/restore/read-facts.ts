@@ -1,5 +1,6 @@
 // Reads what the decision about a restore needs from the backup, its location and the cluster.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
@@ -20,7 +21,6 @@ import { readClusterIdentity, clusterOriginOf, recordedIdentity } from '../forma
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { setKeyOf } from '../objects/set-name.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { storedSubject } from './in-place/in-place-plan.ts';

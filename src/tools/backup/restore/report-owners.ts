@@ -1,4 +1,5 @@
 // Tells the user who else manages the application that is about to be restored.
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
@@ -7,7 +8,7 @@ import { isSuspended } from '../../owners/plan/suspension.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
-import { isClaim, titleOf } from '../objects/stored-objects.ts';
+import { titleOf } from '../objects/stored-objects.ts';
 import { claimWorkloads, blockerObstacle, listWorkloads } from './blockers/claim-workloads.ts';
 
 export async function reportOwners(

@@ -2,9 +2,9 @@
 // an unfinished restore and for advice.
 import { resolve } from 'node:path';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { commandOf } from '../../../core/base/pure/command.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
-import { isSet } from '../objects/set-objects.ts';
 import { restoreArguments, type RestoreRecord } from '../plan/restore-record.ts';
 import { isRemote } from '../storage/open-location.ts';
 import { isForCopy, type RestoreDecision } from './plan/decide-restore.ts';

@@ -1,4 +1,5 @@
 // Restores the objects and volumes that a backup has and the cluster lacks, or creates a copy.
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { hasKeptData } from '../../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -7,7 +8,6 @@ import { type OperationContext } from '../../../core/volume-copy/operation-conte
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { missingFromNamespace } from '../objects/namespace-facts.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 import { markClaimsOfKilledRestore } from './claims/filled-claims.ts';
 import { refuseUnmountedClaims } from './claims/unmounted-claims.ts';
 import { withEarlierCopy } from './copies/earlier-copy.ts';

@@ -1,5 +1,6 @@
 // `ordinal restore --dry-run`: what a restore would do with each object. It changes nothing.
 import type { PersistentVolumeClaim, StorageClass } from '../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
@@ -21,7 +22,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import { CLAIM_SUBJECT } from '../objects/set-name.ts';
-import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
+import { titleOf } from '../objects/stored-objects.ts';
 import { withExistingClasses, bindingOf } from './claims/restore-class.ts';
 import { findEarlierCopy } from './copies/earlier-copy.ts';
 import { warnOfEmptyWorkloads } from './in-place/empty-workloads.ts';

@@ -5,10 +5,9 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { isStopped } from '../../../core/api/ordinal/any-set.ts';
+import { isStopped, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { isSet } from '../objects/set-objects.ts';
 import { liveSet } from './in-place/restored-members.ts';
 
 /** One message for each set or its owner. A set that exists stays as it is, whatever was stored. */

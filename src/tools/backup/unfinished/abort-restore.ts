@@ -22,12 +22,9 @@ import { createLeasedJob, newJobName } from '../../../core/volume-copy/leased-jo
 import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { unstageScript } from '../../../core/volume-copy/replace-scripts.ts';
 import { resumeOwners } from '../../owners/suspend-owners.ts';
-import {
-  claimUsers,
-  type ClaimUser,
-  archiveFormatOf,
-  mountRequestsOf,
-} from '../objects/claim-users.ts';
+import { archiveFormatOf } from '../format/volume-data.ts';
+import { claimUsers, type ClaimUser, mountRequestsOf } from '../objects/claim-users.ts';
+import { viewNamespace } from '../objects/namespace-view.ts';
 import { parseNonSetSubject } from '../objects/set-name.ts';
 import {
   restoreAffects,
@@ -37,7 +34,6 @@ import {
 } from '../plan/unfinished-restore.ts';
 import { removeBlocker, replacePendingPods, patchPod } from '../restore/blockers/blocker.ts';
 import { listWorkloads } from '../restore/blockers/claim-workloads.ts';
-import { viewNamespace } from '../restore/claims/claim-facts.ts';
 import { releaseMember } from '../restore/in-place/held-member.ts';
 import { RESTORED_BY_ANNOTATION } from '../restore/plan/blocker-pod.ts';
 import { suspensionPurposeOf, readUnfinishedRestores } from './read-unfinished.ts';

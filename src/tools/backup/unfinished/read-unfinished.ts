@@ -4,10 +4,13 @@ import type { Client } from '../../../core/client/client.ts';
 import { findOwners } from '../../owners/find-owners.ts';
 import { isSuspended, isSuspendedFor } from '../../owners/plan/suspension.ts';
 import { listPods } from '../objects/list-pods.ts';
+import type { NamespaceView } from '../objects/namespace-view.ts';
 import { type UnfinishedRestore, findUnfinishedRestores } from '../plan/unfinished-restore.ts';
-import { listWorkloads, claimWorkloads } from '../restore/blockers/claim-workloads.ts';
-import { readWorkloadOwners } from '../restore/blockers/unblocked-workloads.ts';
-import type { NamespaceView } from '../restore/claims/claim-facts.ts';
+import {
+  listWorkloads,
+  claimWorkloads,
+  readWorkloadOwners,
+} from '../restore/blockers/claim-workloads.ts';
 
 /**
  * Returns the unfinished restores that these pods and PVCs show. It sends API requests only if

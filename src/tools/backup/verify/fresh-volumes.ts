@@ -1,11 +1,11 @@
 // Keeps a verification's copy from binding to statically provisioned volumes. Each run would use up
 // an empty volume, and the copy's pods would write to a volume that is not empty.
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { classOf, findMatchingVolume } from '../../../core/api/storage/match-volume.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 import { handWrittenVolumeError } from '../restore/claims/new-volumes.ts';
 import {
   provisionsVolumes,

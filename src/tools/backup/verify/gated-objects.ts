@@ -9,12 +9,11 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { matchesSelector } from '../../../core/api/meta/match-selector.ts';
 import { controllerOf, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
+import { podTemplateOf } from '../../../core/workload/plan/pod-specs.ts';
 import { isCustom } from '../../catalog/plan/judge-recovery.ts';
-import { podTemplateOf } from '../objects/claim-users.ts';
-import { isSet } from '../objects/set-objects.ts';
+import { owningDatabaseOf } from '../restore/copies/databases-of-set.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
-import { owningDatabaseOf } from '../restore/operators/own-databases.ts';
 import { gateScript } from './gate-scripts.ts';
 
 const GATE_CONTAINER = 'ordinal-await-isolation';

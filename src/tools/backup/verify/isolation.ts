@@ -23,7 +23,6 @@ import type { ReadBackup } from '../format/read-backup.ts';
 import { apiPolicyPrefix, ISOLATION_LABEL } from '../plan/isolation-policy.ts';
 import { apiServerRules, type ApiAddress } from './api-server-rules.ts';
 import { CONNECT_MS_MAX, GATE_TARGETS, OPEN_TARGETS_SCRIPT } from './gate-scripts.ts';
-import type { ScratchNamespace } from './scratch-namespace.ts';
 import { needsStartGate, saveStartGate } from './start-gate.ts';
 
 const JOB_NAME = 'batch.kubernetes.io/job-name';
@@ -56,7 +55,7 @@ export const DNS_RULES: NetworkPolicyEgressRule[] = [
 export const POLICIES_NOT_ENFORCED_TEXT = 'this cluster does not enforce NetworkPolicies';
 
 export interface Isolation {
-  readonly scratch: Pick<ScratchNamespace, 'name' | 'owner'>;
+  readonly scratch: { readonly name: string; readonly owner: OwnerReference };
   /** The name of the main NetworkPolicy, with which the names of the others begin. */
   readonly policy: string;
   /** The probes run where this member may run. */

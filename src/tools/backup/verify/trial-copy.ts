@@ -7,15 +7,15 @@ import type {
   RoleBinding,
   Service,
 } from '../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { AWAITS_RESTORE, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { AWAITS_RESTORE, type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
+import { overrideVariantsOf } from '../../../core/workload/plan/pod-specs.ts';
 import { withPodSpec } from '../objects/claim-users.ts';
-import { isSet, overrideVariantsOf } from '../objects/set-objects.ts';
 import { sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
-import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { withOperatorCa } from '../restore/operators/own-databases.ts';
 import { withoutMesh } from './without-mesh.ts';

@@ -1,6 +1,8 @@
 // Restores an application into an isolated scratch namespace, observes it, and deletes the copy.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -10,10 +12,8 @@ import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/m
 import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { REFUSED } from '../../../core/volume-guard/return-volume.ts';
+import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
-import { namedPodTemplatesOf } from '../objects/claim-users.ts';
-import { isSet } from '../objects/set-objects.ts';
-import { isClaim } from '../objects/stored-objects.ts';
 import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
 import { deleteUnexaminedClaim, cleanupContextOf } from '../restore/claims/new-volumes.ts';
 import { restoreObjects } from '../restore/objects/restore-objects.ts';

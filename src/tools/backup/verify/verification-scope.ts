@@ -1,13 +1,14 @@
 // Chooses what of an application a verification starts, and where its command runs. Pure.
 import type { Deployment, LabelSelector } from '../../../core/api/generated/types.ts';
+import { groupKindOf, apiGroupOf } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { namedPodTemplatesOf } from '../objects/claim-users.ts';
+import { overrideVariantsOf, namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { isSetName, type SetName } from '../objects/set-name.ts';
-import { isSet, overrideVariantsOf, workloadObjects } from '../objects/set-objects.ts';
-import { groupKindOf, apiGroupOf } from '../objects/stored-objects.ts';
+import { workloadObjects } from '../objects/set-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { isExternalName, isWorkload, isolationLeakOf } from './trial-copy.ts';
 

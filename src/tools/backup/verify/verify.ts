@@ -1,5 +1,6 @@
 // `ordinal backup verify`: tries a backup, stores the result with it, and applies the retention.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { apiGroupOf } from '../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
@@ -7,6 +8,7 @@ import {
   splitKey,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { started } from '../../../core/api/ordinal/stopped-objects.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
@@ -27,8 +29,6 @@ import { copiedSetsOf } from '../members/copy-risks.ts';
 import { knownObjectsOf } from '../objects/known-objects.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
-import { isSet } from '../objects/set-objects.ts';
-import { apiGroupOf } from '../objects/stored-objects.ts';
 import { missingProbeCaveat } from '../restore/await-working.ts';
 import { adaptToClusterStorage } from '../restore/claims/fit-storage.ts';
 import { selectObjects } from '../restore/objects/restore-selection.ts';

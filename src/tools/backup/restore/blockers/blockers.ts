@@ -18,7 +18,8 @@ import { isSuspendedFor, resumeCommands } from '../../../owners/plan/suspension.
 import { resumeOwners } from '../../../owners/suspend-owners.ts';
 import { allOrFirstError } from '../../all-or-first-error.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { claimFacts, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
+import { viewNamespace, type NamespaceView } from '../../objects/namespace-view.ts';
+import { claimFacts } from '../claims/claim-facts.ts';
 import {
   claimsOfBlocker,
   isBlockerActive,
@@ -40,9 +41,10 @@ import {
   listWorkloads,
   type ClaimWorkload,
   type LiveAndStoredWorkloads,
+  readWorkloadOwners,
 } from './claim-workloads.ts';
 import { stopPodsUsingClaims } from './stop-pods-using-claims.ts';
-import { readWorkloadOwners, stopUnblockableWorkloads } from './unblocked-workloads.ts';
+import { stopUnblockableWorkloads } from './unblocked-workloads.ts';
 
 export interface BlockerOptions {
   /** Suspend the owners of workloads that cannot be blocked, instead of refusing. */

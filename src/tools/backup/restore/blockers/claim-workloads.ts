@@ -9,7 +9,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import { ordinalSets } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalSets, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { cronJobs, daemonSets, jobs } from '../../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
@@ -18,9 +18,14 @@ import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { POD_NAME_LABEL } from '../../../../core/volume-copy/plan/member.ts';
 import { withAcceptedSpecs } from '../../../../core/workload/accepted-set.ts';
+import {
+  overrideVariantsOf,
+  namedPodTemplatesOf,
+} from '../../../../core/workload/plan/pod-specs.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { namedClaims, namedPodTemplatesOf } from '../../objects/claim-users.ts';
-import { isSet, overrideVariantsOf } from '../../objects/set-objects.ts';
+import { asOwner, findOwners } from '../../../owners/find-owners.ts';
+import type { Owner } from '../../../owners/plan/suspension.ts';
+import { namedClaims } from '../../objects/claim-users.ts';
 import { isTemporaryObject, isUserCreated } from '../../objects/stored-objects.ts';
 
 export interface ClaimWorkload {
@@ -137,4 +142,18 @@ export function blockerObstacle({ object, template, selector }: ClaimWorkload): 
   // An operator may give the next pod other labels, or replace the PVC of a pod that stays pending.
   const isOfOperator = controller?.apiVersion.includes('.');
   return isOfOperator ? `${controller?.kind} ${controller?.name} creates its pods` : undefined;
+}
+
+/** The owners of the workloads, and then the workloads themselves, which own their pods. */
+export async function readWorkloadOwners(
+  client: Client,
+  workloads: readonly ClaimWorkload[],
+): Promise<Owner[]> {
+  if (workloads.length === 0) return [];
+  const { owners } = await findOwners(
+    client,
+    workloads.map(({ object }) => object),
+  );
+  const live = workloads.filter(({ isLive, object }) => isLive && object.kind !== 'Pod');
+  return [...owners, ...live.map(({ object }) => asOwner(object))];
 }

@@ -6,7 +6,7 @@ import { sleep, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { apiOf, asOwner, findOwners } from '../../../owners/find-owners.ts';
+import { apiOf } from '../../../owners/find-owners.ts';
 import { fluxParentWarnings } from '../../../owners/plan/flux-parents.ts';
 import {
   canSuspend,
@@ -18,21 +18,7 @@ import {
 } from '../../../owners/plan/suspension.ts';
 import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import type { ClaimWorkload } from './claim-workloads.ts';
-
-/** The owners of the workloads, and then the workloads themselves, which own their pods. */
-export async function readWorkloadOwners(
-  client: Client,
-  workloads: readonly ClaimWorkload[],
-): Promise<Owner[]> {
-  if (workloads.length === 0) return [];
-  const { owners } = await findOwners(
-    client,
-    workloads.map(({ object }) => object),
-  );
-  const live = workloads.filter(({ isLive, object }) => isLive && object.kind !== 'Pod');
-  return [...owners, ...live.map(({ object }) => asOwner(object))];
-}
+import { type ClaimWorkload, readWorkloadOwners } from './claim-workloads.ts';
 
 export interface UnblockableWorkloads {
   /** The workloads that cannot be blocked, each with the reason. */

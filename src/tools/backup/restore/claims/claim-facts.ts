@@ -3,27 +3,13 @@ import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, controllerOf } from '../../../../core/api/meta/object.ts';
 import { restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
-import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import type { Client } from '../../../../core/client/client.ts';
-import { listAll } from '../../../../core/client/list-all.ts';
 import { BACKUP_MANAGER } from '../../../../core/volume-copy/leased-job.ts';
 import { UNEXAMINED } from '../../../../core/volume-guard/plan/reason.ts';
-import { listPods } from '../../objects/list-pods.ts';
+import type { NamespaceView } from '../../objects/namespace-view.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { occupiesNode, unusedClaimsIn } from '../plan/blocker-pod.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
-
-export interface NamespaceView {
-  readonly claims: readonly PersistentVolumeClaim[];
-  readonly pods: readonly Pod[];
-}
-
-/** The pods are read last, so that they include every pod that can have used these PVCs. */
-export async function viewNamespace(client: Client, namespace: string): Promise<NamespaceView> {
-  const { items: claims } = await listAll(client.resource(persistentVolumeClaims), { namespace });
-  return { claims, pods: await listPods(client, namespace) };
-}
 
 /** The application's pods that are scheduled, have not ended, and use one of the PVCs. */
 export const activePodsUsing = (claims: readonly string[], pods: readonly Pod[]) =>

@@ -23,9 +23,9 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
+import { viewNamespace } from '../../objects/namespace-view.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import { deletedOrReplacedClaims } from '../plan/claim-state.ts';
-import { viewNamespace } from './claim-facts.ts';
 
 const interferenceError = (claim: PersistentVolumeClaim, what: string) =>
   new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was not restored, because ${what}`, {

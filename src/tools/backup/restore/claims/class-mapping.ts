@@ -1,10 +1,10 @@
 // `--storage-class NAME` and `--storage-class OLD=NEW`. Pure.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { isClaim, isVolume } from '../../../../core/api/meta/group-kind.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { withCopyMetadata } from '../../objects/renamed-objects.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { isClaim, isVolume } from '../../objects/stored-objects.ts';
 
 /** The new class by the old one. The key `undefined` stands for all other classes. */
 export type ClassMapping = ReadonlyMap<string | undefined, string>;

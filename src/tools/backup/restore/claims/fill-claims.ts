@@ -49,11 +49,12 @@ import { transferAll } from '../../all-or-first-error.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers, mountRequestsOf, type ClaimUser } from '../../objects/claim-users.ts';
+import { viewNamespace } from '../../objects/namespace-view.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import { liveSet } from '../in-place/restored-members.ts';
 import { claimState } from '../plan/claim-state.ts';
 import { awaitBinding } from './await-binding.ts';
-import { existingClaimsError, viewNamespace } from './claim-facts.ts';
+import { existingClaimsError } from './claim-facts.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
 import { FILLED_UID, markFilled } from './filled-claims.ts';
 import {

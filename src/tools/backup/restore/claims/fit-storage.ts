@@ -1,5 +1,6 @@
 // Fits the objects of a backup to the storage of this cluster, before anything is created.
 import type { StorageClass } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim, isVolume } from '../../../../core/api/meta/group-kind.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { csiDrivers, ingressClasses } from '../../../../core/api/other-resources.ts';
@@ -21,7 +22,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { groupKindOf, isClaim, isVolume, titleOf } from '../../objects/stored-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import {
   defaultAmong,
   defaultClassAnnotationsOf,

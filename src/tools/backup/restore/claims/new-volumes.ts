@@ -48,7 +48,7 @@ import {
   BOUND_BY_CONTROLLER,
 } from '../../../../core/volume-guard/plan/reason.ts';
 import { returnVolume, claimLeftBoundText } from '../../../../core/volume-guard/return-volume.ts';
-import { archiveFormatOf } from '../../objects/claim-users.ts';
+import { archiveFormatOf } from '../../format/volume-data.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import {
   hasUnfinishedCopy,

@@ -5,8 +5,9 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { viewNamespace } from '../../objects/namespace-view.ts';
 import { nextRestoreStep, type ClaimProgress } from '../plan/next-step.ts';
-import { existingClaimsError, viewNamespace } from './claim-facts.ts';
+import { existingClaimsError } from './claim-facts.ts';
 import { fillClaims, type ClaimsRestore } from './fill-claims.ts';
 
 /** How long to wait for another command that is filling a PVC. The volume may be large. */

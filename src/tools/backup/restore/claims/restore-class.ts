@@ -4,6 +4,7 @@ import type {
   PersistentVolumeClaim,
   StorageClass,
 } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import {
   isControlledBy,
@@ -12,6 +13,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { storageClasses } from '../../../../core/api/resources.ts';
 import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
@@ -23,8 +25,7 @@ import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
 import { ownVolumeOf, namedVolumeOf } from '../plan/own-volume.ts';

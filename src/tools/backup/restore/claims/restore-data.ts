@@ -1,5 +1,6 @@
 // The part of a restore that creates PVCs with their data. A failure affects only its application.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   keyOf,
@@ -15,7 +16,6 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace, claimUsers } from '../../objects/claim-users.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import type { RestoreQueue } from '../objects/restore-queue.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

@@ -1,14 +1,14 @@
 // A restore leaves an existing workload as it is. If that has other PVCs than in the backup, it
 // would never see the restored data.
+import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { containersOf, podSpecsOf } from '../../objects/shared-volumes.ts';
-import { groupKindOf } from '../../objects/stored-objects.ts';
 import { claimWorkloads, listWorkloads } from '../blockers/claim-workloads.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 

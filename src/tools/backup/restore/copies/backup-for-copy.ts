@@ -1,13 +1,14 @@
 // Presents the backup of an application as if it had been taken of its copy in another namespace,
 // so that a refresh is an ordinary restore in place of that copy. Pure.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import {
   activeOrdinalsOf,
@@ -17,15 +18,14 @@ import {
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
+import { isCoordinationRecord } from '../../members/coordination-record.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { isSet, ordinalInName } from '../../objects/set-objects.ts';
-import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
+import { ordinalInName } from '../../objects/set-objects.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { workloadKeyOf } from '../claims/unmounted-claims.ts';
-import { isCoordinationRecord } from '../in-place/coordination-records.ts';
-import { owningDatabaseOf } from '../operators/own-databases.ts';
+import { owningDatabaseOf } from './databases-of-set.ts';
 import { synchronousMembersIn } from './patroni.ts';
 
 /** What the namespace of the copy has now. */

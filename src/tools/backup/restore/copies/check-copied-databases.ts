@@ -1,5 +1,6 @@
 // Refuses the refresh of a MongoDB, a Cassandra or a Patroni cluster that would contact its
 // original, or would not come up with the data.
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   isControlledBy,
@@ -8,7 +9,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../../core/api/ordinal/members.ts';
 import { endpoints } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -25,14 +26,13 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { coordinationRecords } from '../in-place/coordination-records.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
 import { liveSet } from '../in-place/restored-members.ts';
 import { readMongodb } from '../operators/check-own-databases.ts';
-import { owningDatabaseOf } from '../operators/own-databases.ts';
 import { serversUsing } from './backup-for-copy.ts';
+import { owningDatabaseOf } from './databases-of-set.ts';
 import { blockingPatch, blocksHosts, hostsOfMongodb } from './mongodb-hosts.ts';
 import { isConfigurationRecord, runsPatroni, WITHOUT_DATABASE } from './patroni.ts';
 

@@ -1,6 +1,7 @@
 // A restore that creates a copy may find the PVCs of an earlier one. This module keeps a new
 // workload from starting on their data, and says how to get the data of the backup instead.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { apiGroupOf } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   keyOf,
@@ -9,18 +10,18 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { backupScopeOf } from '../../format/backup-format.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
+import { viewNamespace } from '../../objects/namespace-view.ts';
 import { isSetName } from '../../objects/set-name.ts';
-import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
-import { apiGroupOf } from '../../objects/stored-objects.ts';
+import { isMemberClaim } from '../../objects/set-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
-import { viewNamespace } from '../claims/claim-facts.ts';
 import { patchClaim } from '../claims/claim-identity.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { DIRECTION_HINT } from '../precautions/check-direction.ts';

@@ -8,10 +8,9 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { owningDatabaseOf } from '../operators/own-databases.ts';
+import { owningDatabaseOf } from './databases-of-set.ts';
 
 /** A TCP connection to the broadcast address fails at once, and sends no packet. */
 const NOWHERE = '255.255.255.255';

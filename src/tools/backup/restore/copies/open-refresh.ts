@@ -1,5 +1,6 @@
 // `ordinal restore --new-namespace NAME --in-place` refreshes a copy: it gets the original's data,
 // and keeps all else. This module finds that copy; it changes nothing.
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
@@ -8,12 +9,11 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
+import { viewNamespace } from '../../objects/namespace-view.ts';
 import { isSetName, type SetName } from '../../objects/set-name.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
 import { restoreArguments } from '../../plan/restore-record.ts';
 import { listBlockingRestores } from '../../unfinished/read-unfinished.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
-import { viewNamespace } from '../claims/claim-facts.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
 import { objectsToRestore } from '../isolated/isolated-objects.ts';
 import { isolationOf } from '../isolated/storage-access.ts';

@@ -1,8 +1,5 @@
-// Some applications, such as Patroni, record their leader and its position in the annotations of
-// empty ConfigMaps. With records that are newer than its data, no member would take the lead.
-import type { ConfigMap } from '../../../../core/api/generated/types.ts';
-import { HELM_RELEASE_NAME } from '../../../../core/api/meta/helm-release.ts';
-import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
+// Resets the ConfigMaps in which an application such as Patroni records its leader. With records
+// that are newer than its data, no member would take the lead.
 import {
   nameOf,
   namespacedName,
@@ -14,35 +11,13 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { configMaps } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import { groupKindOf } from '../../objects/stored-objects.ts';
+import { isCoordinationRecord } from '../../members/coordination-record.ts';
 import {
   isConfigurationRecord,
   synchronousMembersIn,
   WITHOUT_DATABASE,
 } from '../copies/patroni.ts';
 import { objectCreator } from '../objects/create-objects.ts';
-
-const OF_MANIFESTS = ['kubectl.kubernetes.io/last-applied-configuration', HELM_RELEASE_NAME];
-
-/**
- * A coordination record has a set's labels, annotations and no data, and no manifest or owner
- * manages it.
- */
-export function isCoordinationRecord(object: KubernetesObject, sets: readonly AnySet[]): boolean {
-  const { metadata, data = {}, binaryData = {} } = object as ConfigMap;
-  const { labels, annotations = {}, ownerReferences = [] } = metadata;
-  const isOfSet = (set: AnySet) =>
-    namespaceOf(set) === namespaceOf(object) &&
-    matches(selectorFromObject(set.spec?.selector), labels);
-  return (
-    groupKindOf(object) === '/ConfigMap' &&
-    Object.keys({ ...data, ...binaryData }).length === 0 &&
-    Object.keys(annotations).length > 0 &&
-    ownerReferences.length === 0 &&
-    !OF_MANIFESTS.some((key) => key in annotations) &&
-    sets.some(isOfSet)
-  );
-}
 
 export async function coordinationRecords(client: Client, sets: readonly AnySet[]) {
   if (sets.length === 0) return [];

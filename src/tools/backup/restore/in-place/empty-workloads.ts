@@ -2,6 +2,7 @@
 // write for them, and a stop would erase the files that they may keep in their containers.
 import { podReferences } from '../../../../core/api/core/pod/pod-references.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   keyOf,
@@ -25,7 +26,7 @@ import type { Visitor } from '../../files/visit-archive.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { mountRequestsOf, podsUsing } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { isClaim, isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
+import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { restoredMembers, type RestoredMember, type RestoredVolume } from './restored-members.ts';

@@ -1,6 +1,7 @@
 // Several applications may share one volume, each through its own `subPath`. A restore in place
 // replaces the whole volume, so it first makes sure that the volume has nothing else.
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
@@ -11,8 +12,7 @@ import {
   findExcludeNames,
   STORAGE_ENTRIES,
 } from '../../../../core/volume-guard/plan/storage-entries.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { containersOf, podSpecsOf } from '../../objects/shared-volumes.ts';
+import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 
 /** Enough to show whose files they are. */
 const ENTRIES_MAX = 100;

@@ -1,5 +1,6 @@
 // Finds out what a restore in place would stop and overwrite. It refuses to mix old and new data.
 import type { Pod, Secret } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import {
   controllerOf,
@@ -10,7 +11,12 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
-import { isDividedSet, isStopped, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  isDividedSet,
+  isStopped,
+  type AnySet,
+  isSet,
+} from '../../../../core/api/ordinal/any-set.ts';
 import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import {
   RESTORING_ANNOTATION,
@@ -21,23 +27,20 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { namedPodTemplatesOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { moveObstacle } from '../../create/backup-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import {
-  isClaimOfActiveMember,
-  namedClaims,
-  namedPodTemplatesOf,
-} from '../../objects/claim-users.ts';
+import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
+import { viewNamespace, type NamespaceView } from '../../objects/namespace-view.ts';
 import { CLAIM_SUBJECT, withOtherSetKind, type SetName } from '../../objects/set-name.ts';
-import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
-import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
+import { isMemberClaim } from '../../objects/set-objects.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-workloads.ts';
 import { canBeStopped, stopAdvice } from '../blockers/stop-pods-using-claims.ts';
-import { activePodsUsing, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
+import { activePodsUsing } from '../claims/claim-facts.ts';
 import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
 import { checkDatabase } from '../operators/check-own-databases.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';

@@ -3,6 +3,7 @@
 // from the backup's members.
 import { randomBytes } from 'node:crypto';
 import type { ConfigMap, Secret } from '../../../../core/api/generated/types.ts';
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   isControlledBy,
@@ -13,7 +14,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
-import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalSets, type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   dataRecordsOf,
   LAST_RESTORE,
@@ -33,12 +34,11 @@ import {
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
+import type { NamespaceView } from '../../objects/namespace-view.ts';
 import { operatedObjects } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
+import { isMemberClaim } from '../../objects/set-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
-import type { NamespaceView } from '../claims/claim-facts.ts';
 import { liveSet, type RestoredMember } from './restored-members.ts';
 
 export interface OperatedSet {

@@ -1,5 +1,6 @@
 // The data that a restore replaces is stored as a backup, so that the restore can be undone. No
 // restore picks such a backup unless it is named.
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
@@ -18,7 +19,6 @@ import { scopeName, backupScopeOf } from '../../format/backup-format.ts';
 import { readClusterIdentity, clusterOriginOf } from '../../format/cluster-id.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
 import { isRestic } from '../../plan/restic-names.ts';
 import { type RestoreRecord, undoArguments } from '../../plan/restore-record.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';

@@ -2,14 +2,16 @@
 // that none of its members can pass its newer data on to the others.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { retryIfHelperLost } from '../../../../core/volume-copy/start-again.ts';
+import { isCoordinationRecord } from '../../members/coordination-record.ts';
 import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
-import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
+import { isMemberClaim } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { awaitApplication } from '../await-members.ts';
 import { missingProbeCaveat } from '../await-working.ts';
@@ -30,11 +32,7 @@ import {
 import { isRefreshOfCopy, isForCopy } from '../plan/decide-restore.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 import { bindOwnVolumes } from './bind-own-volumes.ts';
-import {
-  isCoordinationRecord,
-  resetCoordinationRecords,
-  resetRecordsOfCopy,
-} from './coordination-records.ts';
+import { resetCoordinationRecords, resetRecordsOfCopy } from './coordination-records.ts';
 import { spareEmptyWorkloads } from './empty-workloads.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';

@@ -2,14 +2,13 @@
 // missing.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
+import { isStopped, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { isSet } from '../../objects/set-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { checkMember } from '../operators/check-own-databases.ts';
 import { membersWithMissingClaims } from '../plan/claim-state.ts';

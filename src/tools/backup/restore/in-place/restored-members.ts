@@ -1,5 +1,6 @@
 // The members of a running application whose data a backup has, each with its PVCs as they are now.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   keyOf,
@@ -21,9 +22,9 @@ import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
+import { viewNamespace } from '../../objects/namespace-view.ts';
 import { backupBeingWritten } from '../../plan/unfinished-restore.ts';
-import { claimFacts, viewNamespace } from '../claims/claim-facts.ts';
+import { claimFacts } from '../claims/claim-facts.ts';
 import { refuseTwoReservations } from '../claims/restore-class.ts';
 import {
   treatmentOf,

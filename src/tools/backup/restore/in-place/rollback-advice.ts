@@ -15,6 +15,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import {
   configMaps,
@@ -25,10 +26,10 @@ import {
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client, ListSelection } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
+import { overrideVariantsOf, podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { podTemplateOf } from '../../objects/claim-users.ts';
 import { manifestWordsOf, revisionOfRecord } from '../../objects/helm-release.ts';
-import { isSet, overrideVariantsOf, setWithRevisionTemplate } from '../../objects/set-objects.ts';
+import { setWithRevisionTemplate } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 
 export interface UpgradedWorkload {

@@ -1,12 +1,12 @@
 // Finds the set that `--ordinal` means. Pure.
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { objectWithDependents } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
 
 /**
  * Returns the set that has the member with this ordinal. For an operator's object, it searches that

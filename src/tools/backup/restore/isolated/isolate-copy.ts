@@ -1,6 +1,7 @@
 // Cuts the namespace of `restore --isolated` off from the cluster before anything is restored into
 // it, with the NetworkPolicies and the test of `backup verify`.
 import type { LabelSelector } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, apiGroupOf } from '../../../../core/api/meta/group-kind.ts';
 import { namespacedName, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
@@ -8,6 +9,7 @@ import {
   isNotFoundOrForbidden,
   isNotFound,
 } from '../../../../core/api/meta/status-error.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { networkPolicies } from '../../../../core/api/other-resources.ts';
 import { namespaces } from '../../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
@@ -17,18 +19,13 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { podTemplateOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { podTemplateOf } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { workloadObjects, isSet } from '../../objects/set-objects.ts';
-import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
-import {
-  isTemporaryObject,
-  titleOf,
-  groupKindOf,
-  apiGroupOf,
-} from '../../objects/stored-objects.ts';
+import { workloadObjects } from '../../objects/set-objects.ts';
+import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
+import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import {
   ISOLATION_LABEL,
   isRehearsalPolicy,

@@ -1,5 +1,6 @@
 // The objects of `restore --isolated`: a copy that has no effect outside its namespace. Pure.
 import type { Container, CronJob, PodSpec } from '../../../../core/api/generated/types.ts';
+import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   keyOf,
@@ -8,16 +9,16 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
+import { podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { withPodSpec } from '../../objects/claim-users.ts';
 import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
+import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { resumeAdvice } from '../../objects/stored-jobs.ts';
-import { groupKindOf } from '../../objects/stored-objects.ts';
 import { confineToNamespace, isExternalName } from '../../verify/trial-copy.ts';
 import { withoutMesh } from '../../verify/without-mesh.ts';
 import { blockingPatch, hostsOfMongodb } from '../copies/mongodb-hosts.ts';

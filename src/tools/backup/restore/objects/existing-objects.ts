@@ -1,10 +1,11 @@
 // What a restore does about an object that already exists. Pure.
 import type { ServiceAccount } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { statusOf, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import { withoutNodePorts } from '../../objects/renamed-objects.ts';
-import { groupKindOf, isClaim, withoutClusterFields } from '../../objects/stored-objects.ts';
+import { withoutClusterFields } from '../../objects/stored-objects.ts';
 
 const BUILT_IN_NAMESPACES = /^(default|kube-(system|public|node-lease))$/;
 

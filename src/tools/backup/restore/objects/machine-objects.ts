@@ -1,8 +1,8 @@
 // Finds the objects in which addons describe the nodes, pods and disks of a cluster. In another
 // cluster, such objects would launch machines, lock nodes out, or describe disks that do not exist.
 // Pure.
+import { groupKindOf, apiGroupOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { keyOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { groupKindOf, apiGroupOf, isClaim } from '../../objects/stored-objects.ts';
 
 /**
  * The machine-specific kinds, by API group. They are listed because their objects do not always

@@ -1,20 +1,21 @@
 // Names the objects of a backup that the cluster lacks, for a restore that does not create them.
 import { resolve } from 'node:path';
+import { apiGroupOf, groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   nameOf,
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { builtinResources } from '../../../../core/api/resources.ts';
 import { commandOf, quoted, type Command } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { isCoordinationRecord } from '../../members/coordination-record.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
 import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { apiGroupOf, groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
-import { isCoordinationRecord } from '../in-place/coordination-records.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 import { backupPathOf } from '../restore-command.ts';
 import { existenceIn } from './live-object.ts';

@@ -1,18 +1,18 @@
 // Which objects must not be created while another one is missing. Pure.
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import {
-  isClaimOfActiveMember,
-  namedClaims,
+  overrideVariantsOf,
   namedPodTemplatesOf,
-} from '../../objects/claim-users.ts';
+} from '../../../../core/workload/plan/pod-specs.ts';
+import { databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
+import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';
 import {
   isDataObject,
   isDatabaseCustomResource,
   operatedObjects,
 } from '../../objects/operated-objects.ts';
-import { isSet, overrideVariantsOf } from '../../objects/set-objects.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
 
 /**
  * Whether `object` must not be created while `missing` does not exist. A set would replace a

@@ -2,13 +2,13 @@
 // no longer finds it.
 import { releaseRecordSelector } from '../../../../core/api/meta/helm-release.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { isHelmRecordOf, releaseOf } from '../../objects/helm-release.ts';
 import { ownerOfSets } from '../../objects/operated-objects.ts';
-import { isSet } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 
 /**

@@ -4,6 +4,7 @@ import type {
   OwnerReference,
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   nameOf,
   namespacedName,
@@ -12,6 +13,7 @@ import {
   keyOf,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { namespaces, persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
@@ -22,10 +24,10 @@ import { emptinessIfUnbound } from '../../../../core/volume-guard/plan/reason.ts
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
 import { storedLabels } from '../../objects/namespace-facts.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { viewNamespace } from '../../objects/namespace-view.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import type { BlockerOptions } from '../blockers/blockers.ts';
-import { claimFacts, existingClaimsError, viewNamespace } from '../claims/claim-facts.ts';
+import { claimFacts, existingClaimsError } from '../claims/claim-facts.ts';
 import { createClaimFromBackup } from '../claims/new-volumes.ts';
 import { withExistingClasses, bindingOf } from '../claims/restore-class.ts';
 import { restoreData } from '../claims/restore-data.ts';

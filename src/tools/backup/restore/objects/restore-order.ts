@@ -1,8 +1,8 @@
 // The order in which objects are restored: what others depend on comes first, and what would create
 // PVCs of its own, or refuse other objects, comes after the data. Pure.
+import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
-import { groupKindOf } from '../../objects/stored-objects.ts';
 
 const FIRST = [
   '/Namespace',

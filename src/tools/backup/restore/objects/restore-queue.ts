@@ -1,7 +1,9 @@
 // Creates the objects of a restore, and keeps going when the cluster rejects one: a later object
 // may remove the cause, as the Deployment of a conversion webhook does.
+import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import { type KubernetesObject, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isInvalid, StatusError } from '../../../../core/api/meta/status-error.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { sleep, monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
@@ -9,8 +11,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withInvalidSetAnnotation } from '../../objects/invalid-sets.ts';
 import { withoutNodePorts } from '../../objects/renamed-objects.ts';
-import { isSet } from '../../objects/set-objects.ts';
-import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { statusRestoreSteps } from '../operators/status-stages.ts';
 import type { ObjectCreator } from './create-objects.ts';
 import { dependsOnMissing } from './object-needs.ts';

@@ -1,11 +1,12 @@
 // Which objects of a backup a restore creates, and under which names. Pure.
+import { isClaim, isVolume } from '../../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { AWAITS_RESTORE, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { AWAITS_RESTORE, type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
@@ -31,9 +32,9 @@ import {
   withOtherSetKind,
   type SetName,
 } from '../../objects/set-name.ts';
-import { isRevision, isSet } from '../../objects/set-objects.ts';
+import { isRevision } from '../../objects/set-objects.ts';
 import { suspendedJob } from '../../objects/stored-jobs.ts';
-import { isClaim, isRecreatedByController, isVolume } from '../../objects/stored-objects.ts';
+import { isRecreatedByController } from '../../objects/stored-objects.ts';
 import { machineSpecificObjects } from './machine-objects.ts';
 
 export interface RestoreSelection {

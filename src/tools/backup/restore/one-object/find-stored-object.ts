@@ -1,5 +1,6 @@
 // Finds the newest usable backup of this cluster that has one object. No description lists the
 // objects, so the backups are read in turn.
+import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   keyOf,
@@ -8,6 +9,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
@@ -19,8 +21,8 @@ import { inOrderOfTime } from '../../format/future-backups.ts';
 import { readBackup, type ReadBackup } from '../../format/read-backup.ts';
 import { backupViewForScope } from '../../format/scope-view.ts';
 import { mayBelongToWorkload } from '../../objects/read-objects.ts';
-import { isSet, ordinalInName } from '../../objects/set-objects.ts';
-import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
+import { ordinalInName } from '../../objects/set-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { cutShortText, failedVerificationText } from '../../retention/last-backup.ts';
 import { describeRelatedBackups } from '../../retention/read-history.ts';
 import { refuseSeveralClusters } from '../../retention/several-clusters.ts';

@@ -1,6 +1,7 @@
 // `ordinal restore SOURCE ingress/front`: creates one missing object. It never overwrites, touches
 // no volume and stops no pod.
 import type { OwnerReference } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, isVolume } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   isTerminating,
@@ -15,7 +16,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { ENCRYPTED_SUFFIX, isEncrypted, OBJECTS_FILE } from '../../format/backup-format.ts';
-import { groupKindOf, isVolume, titleOf } from '../../objects/stored-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { objectCreator } from '../objects/create-objects.ts';
 import { liveObjectReader } from '../objects/live-object.ts';
 import {

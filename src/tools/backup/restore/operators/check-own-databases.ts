@@ -1,4 +1,5 @@
 // Checks, before anything is stopped, that a running MongoDB or Cassandra can use a backup's data.
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
@@ -15,16 +16,10 @@ import { listAll } from '../../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
+import { owningDatabaseOf } from '../copies/databases-of-set.ts';
 import type { MongoDB } from '../copies/mongodb-hosts.ts';
 import type { OperatedSet } from '../in-place/operated-sets.ts';
-import {
-  owningDatabaseOf,
-  fcvObstacle,
-  identitiesIn,
-  UNKNOWN_TERM,
-  type OwnDatabase,
-} from './own-databases.ts';
+import { fcvObstacle, identitiesIn, UNKNOWN_TERM, type OwnDatabase } from './own-databases.ts';
 
 /** The owner of a MongoDB's set. Undefined if it is gone, or the user may not read it. */
 export async function readMongodb(client: Client, set: AnySet) {

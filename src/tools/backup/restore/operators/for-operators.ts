@@ -1,4 +1,5 @@
 // Changes what a restore creates, so that no operator repeats an action on the restored data. Pure.
+import { groupKindOf, apiGroupOf } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   nameOf,
@@ -19,7 +20,6 @@ import {
 } from '../../../catalog/plan/judge-recovery.ts';
 import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 import { isDataObject } from '../../objects/operated-objects.ts';
-import { groupKindOf, apiGroupOf } from '../../objects/stored-objects.ts';
 import type { SkipReason, ObjectToRestore } from '../objects/restore-selection.ts';
 
 export const withMergePatches = (object: KubernetesObject, ...patches: Json[]) =>

@@ -1,8 +1,8 @@
 // What a restore has to know about Ordinal's own MongoDB and Cassandra. Pure.
 import type { ConfigMap } from '../../../../core/api/generated/types.ts';
-import { controllerOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { apiGroupOf } from '../../../../core/api/meta/group-kind.ts';
+import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
-import { apiGroupOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
 // The operators write these annotations: the first on a set, and the others on its PVCs.
@@ -17,12 +17,6 @@ export interface OwnDatabase extends KubernetesObject {
 
 const isOwnDatabase = (object: KubernetesObject): object is OwnDatabase =>
   apiGroupOf(object) === DATABASES_GROUP;
-
-/** The MongoDB or Cassandra that controls the set. */
-export function owningDatabaseOf(set: KubernetesObject) {
-  const owner = controllerOf(set);
-  return owner?.apiVersion.startsWith(`${DATABASES_GROUP}/`) ? owner : undefined;
-}
 
 export const UNKNOWN_TERM =
   'its last election term is unknown, so restart the clients that are still running: drivers refuse a primary with a lower term than they have seen';

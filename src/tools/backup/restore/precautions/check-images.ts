@@ -1,12 +1,12 @@
 // A restore in place keeps the present images. If an upgrade has damaged the data, the newer
 // version would damage the restored data again.
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { podTemplateOf } from '../../objects/claim-users.ts';
+import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
 import { setVersionsToRestore } from '../../objects/rollouts.ts';
 import { CLAIM_SUBJECT } from '../../objects/set-name.ts';
-import { isSet } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { claimWorkloads, listWorkloads } from '../blockers/claim-workloads.ts';
 import { workloadKeyOf } from '../claims/unmounted-claims.ts';

@@ -1,6 +1,7 @@
 // The precautions against a copy whose data leads to the original's members, or that would not find
 // its data.
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../../members/copy-risks.ts';
 import { mayReachCluster, withAssumption } from '../../members/may-reach-cluster.ts';
 import { unreadableCopyOf } from '../../members/unreadable-copy.ts';
-import { isSet } from '../../objects/set-objects.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { isolatedCopyCommand } from '../restore-command.ts';
 import { REACHES_ORIGINAL } from './check-new-objects.ts';

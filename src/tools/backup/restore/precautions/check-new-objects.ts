@@ -1,11 +1,13 @@
 // The precautions against objects that would affect the original once a restore has created them.
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
 import { membershipOf } from '../../members/membership.ts';
-import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
-import { isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { isMemberClaim } from '../../objects/set-objects.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { coordinationRecords } from '../in-place/coordination-records.ts';
 import { isolationChanges } from '../isolated/isolation-changes.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

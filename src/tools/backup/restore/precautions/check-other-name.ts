@@ -1,9 +1,8 @@
 // Refuses the refresh of a set with another name than the original's, if the data would not fit it.
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { membershipOf } from '../../members/membership.ts';
-import { isSet } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { namesInDataError } from '../copies/open-refresh.ts';
 import type { CheckedRestore } from './precaution.ts';

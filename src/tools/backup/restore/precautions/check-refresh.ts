@@ -1,12 +1,12 @@
 // The precautions against an existing copy that would affect its original with the original's data.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { backupObjects } from '../../create/backup-objects.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
 import { CLAIM_SUBJECT, isSetName, type SetName } from '../../objects/set-name.ts';
-import { isSet } from '../../objects/set-objects.ts';
 import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { checkCopiedDatabases } from '../copies/check-copied-databases.ts';
 import { refreshCommand } from '../restore-command.ts';

@@ -2,10 +2,9 @@
 // password. In a copy, it would replicate from the original.
 import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { quoted, quotedCommand } from '../../../../core/base/pure/command.ts';
 import { membershipOf } from '../../members/membership.ts';
-import { isSet } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { DNS_RULES } from '../../verify/isolation.ts';
 import { isForCopy } from '../plan/decide-restore.ts';

@@ -1,5 +1,6 @@
 // A restore in place stops the pods on its PVCs. A database that is outside its PVC is then lost,
 // and neither the backup nor the undo brings it back.
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { basisText, stopLossesOf } from '../../../stops/plan/stop-losses.ts';
@@ -8,7 +9,6 @@ import { readDataOutside } from '../../../stops/read-databases.ts';
 import { examineStops } from '../../../stops/review-stops.ts';
 import { byNamespace, podsUsing } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
 import { warning, type CheckedRestore, type Concern } from './precaution.ts';
 
 export async function databasesOutsideClaims(restore: CheckedRestore): Promise<Concern[]> {

@@ -1,11 +1,11 @@
 // The precautions about PVCs that keep their names, and about their earlier volumes.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { droppedDataSources } from './data-sources.ts';
 import { warning, type CheckedRestore, type Concern } from './precaution.ts';

@@ -1,9 +1,10 @@
 // A restored PVC has no data source, and Kubernetes lets nobody add one later, so a manifest that
 // has one no longer applies. Pure.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { keyOf } from '../../../../core/api/meta/object.ts';
-import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
-import { isClaim } from '../../objects/stored-objects.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
+import { isMemberClaim } from '../../objects/set-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
 export function droppedDataSources(wanted: readonly ObjectToRestore[]) {

@@ -1,5 +1,6 @@
 // Finds the ways in which the objects of a restore would reach the original application. Pure.
 import type { CronJob, Secret } from '../../../../core/api/generated/types.ts';
+import { groupKindOf, apiGroupOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   nameOf,
@@ -7,15 +8,10 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
-import {
-  containersOf,
-  podSpecsOf,
-  sharedVolumesOf,
-  volumeText,
-  writtenVolumesOf,
-} from '../../objects/shared-volumes.ts';
-import { groupKindOf, apiGroupOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
+import { sharedVolumesOf, volumeText, writtenVolumesOf } from '../../objects/shared-volumes.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { isBlockingAlias } from '../copies/mongodb-hosts.ts';
 import { originalsOf } from '../plan/copy-record.ts';
 import type { RestoreDecision } from '../plan/decide-restore.ts';

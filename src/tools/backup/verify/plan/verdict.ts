@@ -7,6 +7,7 @@ import {
   isUp,
   MIN_READY_MS,
 } from '../../../../core/workload/plan/working-pods.ts';
+import { COMMAND_FAILED } from '../../plan/failed-command.ts';
 import {
   DNS_FAILURE_PATTERN,
   INCONCLUSIVE_EXIT_CODES,
@@ -14,8 +15,6 @@ import {
   type Crash,
   type ObservedCopy,
 } from './server-crash.ts';
-
-export const COMMAND_FAILED = 'the command failed in';
 
 export interface MemberResult {
   readonly member: string;
