@@ -21,7 +21,7 @@ import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { objectsOf } from '../../src/core/client/manifest-objects.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { openCluster } from '../../src/index.ts';
-import { deleteRetainedCopies } from '../../src/tools/backup/create/retained-copies.ts';
+import { deleteRetainedCopies } from '../../src/tools/backup/create/snapshots/retained-copies.ts';
 import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
 import { startS3Server } from '../../src/tools/backup/testing/s3-server.ts';
 import { ordinal } from '../e2e/support/server.ts';

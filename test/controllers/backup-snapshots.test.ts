@@ -21,8 +21,11 @@ import {
   deleteRetainedCopies,
   stopRetainingVolumes,
   volumeNamesOf,
-} from '../../src/tools/backup/create/retained-copies.ts';
-import { takeSnapshots, type SnapshotPlan } from '../../src/tools/backup/create/snapshots.ts';
+} from '../../src/tools/backup/create/snapshots/retained-copies.ts';
+import {
+  takeSnapshots,
+  type SnapshotPlan,
+} from '../../src/tools/backup/create/snapshots/snapshots.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });

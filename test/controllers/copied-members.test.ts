@@ -12,7 +12,7 @@ import {
   LONG_NODE,
   rabbitWith,
   type Layout,
-} from '../../src/tools/backup/members/members.fixture.ts';
+} from '../../src/tools/backup/restore/copies/members.fixture.ts';
 import type { RestoreOptions } from '../../src/tools/backup/restore/restore-options.ts';
 import { planRestore } from '../../src/tools/backup/restore/restore.ts';
 import { verifyBackup } from '../../src/tools/backup/verify/verify.ts';

@@ -10,8 +10,8 @@ import {
 } from '../../src/core/api/resources.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { openCluster } from '../../src/index.ts';
-import { archiveReader } from '../../src/tools/backup/format/archive-reader.ts';
-import type { ReadBackup } from '../../src/tools/backup/format/read-backup.ts';
+import { archiveReader } from '../../src/tools/backup/read/archive-reader.ts';
+import type { ReadBackup } from '../../src/tools/backup/read/read-backup.ts';
 import { planInPlace } from '../../src/tools/backup/restore/in-place/in-place-plan.ts';
 import {
   refuseUsedClaim,

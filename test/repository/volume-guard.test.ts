@@ -68,7 +68,7 @@ const RULES: readonly Rule[] = [
     example: 'patchClaim(client, claim, { ownerReferences: [job] })',
     except: {
       'src/statefulset/controller/volumes/migration-pod.ts': 'the PVC is the owner, of a pod',
-      'src/tools/backup/create/snapshots.ts': 'the owner is that of a snapshot',
+      'src/tools/backup/create/snapshots/snapshots.ts': 'the owner is that of a snapshot',
       'src/tools/move/plan/new-objects.ts': 'the owner is that of a PodDisruptionBudget',
     },
   },
@@ -88,7 +88,7 @@ const RULES: readonly Rule[] = [
     except: {
       'src/core/volume-copy/helper-job.ts': 'it defines that function',
       'src/core/volume-copy/examine-volume.ts': 'it is the look',
-      'src/tools/backup/unfinished/abort-restore.ts': 'it runs only `unstageScript`',
+      'src/tools/backup/restore/abort-restore.ts': 'it runs only `unstageScript`',
     },
   },
   {

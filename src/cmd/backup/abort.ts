@@ -8,8 +8,8 @@ import {
   finishOrUndoInstructions,
   unfinishedText,
 } from '../../tools/backup/plan/unfinished-restore.ts';
+import { abortRestores } from '../../tools/backup/restore/abort-restore.ts';
 import { requestOf, targetWord } from '../../tools/backup/restore/plan/restore-request.ts';
-import { abortRestores } from '../../tools/backup/unfinished/abort-restore.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import { printJson, printUntrusted as print } from '../print-untrusted.ts';

@@ -5,7 +5,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { findCustomKind } from '../../core/client/served-kinds.ts';
 import { backup, type BackupOptions, type BackupResult } from '../../tools/backup/create/backup.ts';
-import type { BackupHooks } from '../../tools/backup/create/plan-hooks.ts';
+import type { BackupHooks } from '../../tools/backup/create/hooks/plan-hooks.ts';
 import { recordStoredClaimsOnCronJob } from '../../tools/backup/create/record-on-schedule.ts';
 import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
 import {

@@ -24,10 +24,10 @@ import {
   clusterOriginOf,
 } from '../../tools/backup/format/cluster-id.ts';
 import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
-import { listBackups, type ListedBackup } from '../../tools/backup/format/read-backup.ts';
 import { backupViewsWithScope, namespacesIn } from '../../tools/backup/format/scope-view.ts';
 import { damagedVerificationsWarning } from '../../tools/backup/format/verifications.ts';
 import type { HistoryBreak } from '../../tools/backup/format/volume-record.ts';
+import { listBackups, type ListedBackup } from '../../tools/backup/read/read-backup.ts';
 import {
   staleBackups,
   unverifiedBackups,

@@ -4,7 +4,6 @@ import { countWithNoun } from '../../core/base/pure/text.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { isPattern } from '../../tools/backup/plan/namespace-patterns.ts';
-import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
 import {
   type PruneBackupsOptions,
   pruneBackups,
@@ -15,6 +14,7 @@ import {
   stillBackedUpText,
 } from '../../tools/backup/retention/release-hold.ts';
 import { openLocation } from '../../tools/backup/storage/open-location.ts';
+import { repairAdvice } from '../../tools/backup/storage/restic/damage-marks.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 

@@ -7,6 +7,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
 import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import { type CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
+import { MESH_KEYS } from '../../tools/backup/restore/isolated/without-mesh.ts';
 import { isForCopy, type RestoreDecision } from '../../tools/backup/restore/plan/decide-restore.ts';
 import { requestOf } from '../../tools/backup/restore/plan/restore-request.ts';
 import type {
@@ -21,7 +22,6 @@ import {
 import type { RestoreResult } from '../../tools/backup/restore/restore-result.ts';
 import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
 import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
-import { MESH_KEYS } from '../../tools/backup/verify/without-mesh.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import { errorText } from '../command-line.ts';
 import { terminalConfirmation } from '../confirm.ts';

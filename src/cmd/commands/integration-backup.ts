@@ -123,7 +123,7 @@ function addPodOptions(command: Command): Command {
 
 async function objectsFor(target: string, set: string | undefined, options: Options) {
   const { backupScheduleObjects } = await import('../../operator/integrations/backup-schedule.ts');
-  const { parseLocation } = await import('../../tools/backup/restic/location.ts');
+  const { parseLocation } = await import('../../tools/backup/storage/restic/location.ts');
   // Parses the location now, so that an invalid one is rejected here instead of by the first Job.
   const resticImage = isRestic(target) && parseLocation(target) ? options.resticImage : undefined;
   const derived = { resticImage, maxAgeMs: duration(options.maxAge), flags: flagsOf(options) };

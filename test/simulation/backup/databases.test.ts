@@ -11,8 +11,8 @@ import {
 } from '../../../src/tools/backup/create/backup.ts';
 import { isUsableBackup } from '../../../src/tools/backup/format/backup-description.ts';
 import { namespaceScope } from '../../../src/tools/backup/format/backup-format.ts';
-import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
 import { backupViewForScope } from '../../../src/tools/backup/format/scope-view.ts';
+import { listBackups } from '../../../src/tools/backup/read/read-backup.ts';
 import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';

@@ -5,9 +5,9 @@ import { describe, expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
 import { operationContextOf } from '../../../src/core/volume-copy/operation-context.ts';
 import { sha256 } from '../../../src/tools/backup/format/backup-format.ts';
+import { abortRestores } from '../../../src/tools/backup/restore/abort-restore.ts';
 import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
-import { abortRestores } from '../../../src/tools/backup/unfinished/abort-restore.ts';
 import { finishAsPrinted, Place, runPrinted } from './place.ts';
 import {
   addressOf,

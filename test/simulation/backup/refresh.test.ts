@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
 import { statusError } from '../../../src/core/api/meta/status-error.ts';
-import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
 import { viewNamespace } from '../../../src/tools/backup/objects/namespace-view.ts';
 import {
   findUnfinishedRestores,
   finishOrUndoInstructions,
 } from '../../../src/tools/backup/plan/unfinished-restore.ts';
+import { listBackups } from '../../../src/tools/backup/read/read-backup.ts';
 import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
 import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../src/core/api/generated/types.ts';
 import { nameOf, controllerReference } from '../../../src/core/api/meta/object.ts';
 import { backup as takeBackup } from '../../../src/tools/backup/create/backup.ts';
-import type { BackupOutput } from '../../../src/tools/backup/create/part-writer.ts';
+import type { BackupOutput } from '../../../src/tools/backup/create/writing/part-writer.ts';
 import { planInPlace } from '../../../src/tools/backup/restore/in-place/in-place-plan.ts';
 import { previousData } from '../../../src/tools/backup/restore/in-place/previous-data.ts';
 import { replaceData } from '../../../src/tools/backup/restore/in-place/replace-data.ts';

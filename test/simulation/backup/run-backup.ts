@@ -12,7 +12,7 @@ import { statusError } from '../../../src/core/api/meta/status-error.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
-import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
+import { listBackups } from '../../../src/tools/backup/read/read-backup.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
 import type { Interruption, Command, CommandOptions } from './command.ts';

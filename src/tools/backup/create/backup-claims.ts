@@ -18,22 +18,22 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { podTemplateOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
+import { excludedPaths } from '../format/exclusions.ts';
 import { byNamespace, claimUsers } from '../objects/claim-users.ts';
-import { excludedPaths } from '../objects/exclusions.ts';
+import { claimWorkloads } from '../objects/claim-workloads.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { isUnexpectedObjectError } from '../objects/stored-objects.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
-import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
-import { CannotRestart } from './ask-to-stop.ts';
-import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
-import { backUpWithoutSnapshots, REPAIR_MEMBER_ADVICE } from './backup-stopped.ts';
-import { copyWhileInUse } from './copy-directly.ts';
-import { claimsOfSameApplications } from './plan-copies.ts';
-import { snapshotClasses } from './snapshot-classes.ts';
-import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots.ts';
-import { discardVolumes } from './write-volumes.ts';
+import { backUpFromSnapshots, type NamespaceBackup } from './snapshots/backup-snapshots.ts';
+import { snapshotClasses } from './snapshots/snapshot-classes.ts';
+import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots/snapshots.ts';
+import { CannotRestart } from './stopped/ask-to-stop.ts';
+import { backUpWithoutSnapshots, REPAIR_MEMBER_ADVICE } from './stopped/backup-stopped.ts';
+import { copyWhileInUse } from './stopped/copy-directly.ts';
+import { claimsOfSameApplications } from './stopped/plan-copies.ts';
+import { discardVolumes } from './writing/write-volumes.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
 const VOLUME_ERRORS = [

@@ -25,17 +25,17 @@ import type { RetentionPolicy } from '../retention/retention.ts';
 import { explainFullTarget } from '../storage/full-target.ts';
 import { openLocation } from '../storage/open-location.ts';
 import { backUpClaims, type ClaimsBackup } from './backup-claims.ts';
-import { backupObjects } from './backup-objects.ts';
-import { examineDatabases } from './examine-databases.ts';
-import { describeExclusions } from './excluded-data.ts';
-import type { Outages } from './member-down.ts';
-import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
-import type { BackupOutput } from './part-writer.ts';
-import type { BackupHooks } from './plan-hooks.ts';
-import { withoutUnstorableNamespaces } from './unfit-namespaces.ts';
+import { examineDatabases } from './databases/examine-databases.ts';
+import type { BackupHooks } from './hooks/plan-hooks.ts';
+import { backupObjects } from './objects/backup-objects.ts';
+import { withoutUnstorableNamespaces } from './objects/unfit-namespaces.ts';
+import { withoutCredentials } from './objects/without-credentials.ts';
+import { withFullSnapshotsIfNeeded } from './snapshots/omitted-files.ts';
+import type { Outages } from './stopped/member-down.ts';
 import { readUnreadyScopes } from './unready-workloads.ts';
-import { withoutCredentials } from './without-credentials.ts';
-import { writeBackup, type BackupContent } from './write-backup.ts';
+import { describeExclusions } from './writing/excluded-data.ts';
+import type { BackupOutput } from './writing/part-writer.ts';
+import { writeBackup, type BackupContent } from './writing/write-backup.ts';
 
 export interface BackupOptions
   extends Partial<OperationContext>, EncryptionOptions, RetentionPolicy, BackupHooks {

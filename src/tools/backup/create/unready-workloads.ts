@@ -10,14 +10,10 @@ import type { Client } from '../../../core/client/client.ts';
 import { localMembersOf } from '../../stops/plan/other-members.ts';
 import { scopeName } from '../format/backup-format.ts';
 import { byNamespace } from '../objects/claim-users.ts';
+import { claimWorkloads, isPodOf, type ClaimWorkload } from '../objects/claim-workloads.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { setKeyOf } from '../objects/set-name.ts';
-import {
-  claimWorkloads,
-  isPodOf,
-  type ClaimWorkload,
-} from '../restore/blockers/claim-workloads.ts';
-import { isReadyWithoutCrashLoop } from './plan-stop.ts';
+import { isReadyWithoutCrashLoop } from './plan/stopping.ts';
 
 /** The scopes of the sets and Deployments among `objects` that have PVCs and lack a ready pod. */
 export async function readUnreadyScopes(

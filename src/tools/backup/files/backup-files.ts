@@ -3,16 +3,16 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { volumeRecords } from '../create/volume-records.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import { scopeName, backupScopeOf, type StoredVolumeFiles } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
+import { toByteString, isWithin, displayPath, tidyPath } from '../format/file-paths.ts';
 import { leftOutFor } from '../format/left-out.ts';
-import { readBackup, type ReadBackup } from '../format/read-backup.ts';
+import type { Visitor } from '../format/visit-archive.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf } from '../objects/set-name.ts';
+import { volumeRecords } from '../objects/volume-records.ts';
+import { readBackup, type ReadBackup } from '../read/read-backup.ts';
 import { openLocation, type OpenedLocation } from '../storage/open-location.ts';
-import { toByteString, isWithin, displayPath, tidyPath } from './file-paths.ts';
-import type { Visitor } from './visit-archive.ts';
 
 export interface OpenFilesOptions extends DecryptionOptions {
   readonly from: string;

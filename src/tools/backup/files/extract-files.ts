@@ -1,15 +1,15 @@
 // `backup extract --to`: copies files from a backup into a folder of this machine.
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { displayPath, tidyPath } from '../format/file-paths.ts';
+import type { BackupArchiveEntry, Visitor } from '../format/visit-archive.ts';
 import {
   openFiles,
   visitSelected,
   type BackupFiles,
   type OpenFilesOptions,
 } from './backup-files.ts';
-import { displayPath, tidyPath } from './file-paths.ts';
 import { EntryRefusedError, TargetFolder } from './target-folder.ts';
-import type { BackupArchiveEntry, Visitor } from './visit-archive.ts';
 
 export interface ExtractionResult {
   readonly backup: string;

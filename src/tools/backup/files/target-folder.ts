@@ -14,9 +14,9 @@ import {
 } from 'node:fs';
 import { resolve } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import { staysInside, displayPath } from './file-paths.ts';
+import { staysInside, displayPath } from '../format/file-paths.ts';
+import type { FileSink, BackupArchiveEntry } from '../format/visit-archive.ts';
 import { sparseWriter } from './sparse-file.ts';
-import type { FileSink, BackupArchiveEntry } from './visit-archive.ts';
 
 /** Thrown when one entry cannot be created. The extraction continues with the other entries. */
 export class EntryRefusedError extends Error {}

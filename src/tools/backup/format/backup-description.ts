@@ -1,7 +1,6 @@
 // Reads the files that describe a backup. They are never encrypted.
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
 import {
   backupScopeOf,
   damagedBackupError,
@@ -16,6 +15,7 @@ import {
   type BackupInfo,
   type FileChecksums,
 } from './backup-format.ts';
+import type { BackupLocation } from './backup-location.ts';
 import { readVerifications, type Verification } from './verifications.ts';
 import { hasValidHistory } from './volume-record.ts';
 

@@ -6,10 +6,10 @@ import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect, it, onTestFinished } from 'vitest';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
-import { writeBackup } from '../create/write-backup.ts';
+import { writeBackup } from '../create/writing/write-backup.ts';
+import { readBackup } from '../read/read-backup.ts';
 import { folderLocation } from '../storage/folder-location.ts';
 import { clusterOriginOf } from './cluster-id.ts';
-import { readBackup } from './read-backup.ts';
 
 const client = { resource: () => ({ get: async () => ({ metadata: { uid: 'here' } }) }) };
 const objects = [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'password' } }];

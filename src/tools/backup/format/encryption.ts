@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { ReadableStream } from 'node:stream/web';
 import { decodeTextFile } from '../../../core/api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import { readStreamUpTo } from '../storage/bounded-read.ts';
+import { readStreamUpTo } from './bounded-read.ts';
 
 export interface EncryptionOptions {
   /** Public keys (`age1…`). The backup is encrypted, and each of their identities can open it. */

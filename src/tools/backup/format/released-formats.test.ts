@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { decompress } from '../../../core/volume-copy/decompress.ts';
+import { readBackup } from '../read/read-backup.ts';
 import { openLocation } from '../storage/open-location.ts';
-import { readBackup } from './read-backup.ts';
 
 const inTesting = (file: string) => join(import.meta.dirname, '../testing', file);
 

@@ -9,8 +9,8 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
 import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
 import type { LossReason } from '../../../core/volume-guard/plan/reason.ts';
-import type { ArchiveVisitOptions } from '../files/visit-archive.ts';
 import type { BackupInfo, LeftOutItem, StoredVolumeFiles } from './backup-format.ts';
+import type { ArchiveVisitOptions } from './visit-archive.ts';
 import type { VolumeMeasure } from './volume-record.ts';
 
 type Claims = readonly PersistentVolumeClaim[];

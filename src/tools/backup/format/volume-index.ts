@@ -2,17 +2,13 @@
 // a nightly job has only the public key, so all digests in it are keyed with the UID of the PVC.
 import { createHmac } from 'node:crypto';
 import {
-  readIntact,
-  type BackupLocation,
-  type BackupFileReference,
-} from '../storage/backup-location.ts';
-import {
   ENCRYPTED_SUFFIX,
   indexFile,
   partFile,
   type FileChecksums,
   type VolumeName,
 } from './backup-format.ts';
+import { readIntact, type BackupLocation, type BackupFileReference } from './backup-location.ts';
 
 /** The last backup of the same scope. */
 export interface PreviousBackup {

@@ -8,8 +8,8 @@ import type {
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { memberOf } from '../../../core/volume-copy/plan/member.ts';
-import { refuseUnstoppable } from '../create/ask-to-stop.ts';
-import { isRefusalFinal } from '../create/plan-stop.ts';
+import { isRefusalFinal } from '../create/plan/stopping.ts';
+import { refuseUnstoppable } from '../create/stopped/ask-to-stop.ts';
 import { claimUsers } from './claim-users.ts';
 
 const named = (name: string) => ({ namespace: 'shop', name });

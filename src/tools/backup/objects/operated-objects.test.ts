@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { defineResource } from '../../../core/api/define-resource.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { controllerReference, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { claimGroups } from '../create/claim-groups.ts';
+import { claimGroups } from '../create/snapshots/claim-groups.ts';
 import {
   isRestoredWithOwner,
   objectWithDependents,

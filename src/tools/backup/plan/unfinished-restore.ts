@@ -18,11 +18,7 @@ import type { Command } from '../../../core/base/pure/command.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { type Owner, resumeArguments } from '../../owners/plan/suspension.ts';
-import {
-  claimsOfBlocker,
-  isBlockerNeeded,
-  RESTORED_BY_ANNOTATION,
-} from '../restore/plan/blocker-pod.ts';
+import { claimsOfBlocker, isBlockerNeeded, RESTORED_BY_ANNOTATION } from './blocker-pod.ts';
 import {
   FILLED_FROM_ANNOTATION,
   isValidBackupSource,

@@ -15,10 +15,10 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isActive } from '../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { isLeaderPod } from '../create/plan-stop.ts';
+import { isLeaderPod } from '../create/plan/stopping.ts';
+import { claimWorkloads, isPodOf, listWorkloads } from '../objects/claim-workloads.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { awaitWorkingPods, type ExpectedPod } from './await-working.ts';
-import { claimWorkloads, isPodOf, listWorkloads } from './blockers/claim-workloads.ts';
 import { liveSet, type RestoredMember } from './in-place/restored-members.ts';
 import { operatorObstacles } from './operators/await-operators.ts';
 

@@ -26,7 +26,6 @@ import {
 } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
 import { leftOutFor } from '../format/left-out.ts';
-import { readBackup, type ReadBackup, type ReadBackupOptions } from '../format/read-backup.ts';
 import type { VolumeRecord } from '../format/volume-record.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
@@ -38,6 +37,7 @@ import {
   type SetName,
 } from '../objects/set-name.ts';
 import { titleOf } from '../objects/stored-objects.ts';
+import { readBackup, type ReadBackup, type ReadBackupOptions } from '../read/read-backup.ts';
 import type { CommandForBackup } from '../retention/candidates.ts';
 import { openLocation, type OpenedLocation } from '../storage/open-location.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';

@@ -4,20 +4,20 @@ import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { type DescribedBackup, describeBackups } from '../format/backup-description.ts';
 import { type LeftOutItem, backupScopeOf } from '../format/backup-format.ts';
+import type { BackupLocation } from '../format/backup-location.ts';
 import { namespaceOfLeftOut } from '../format/left-out.ts';
+import { homeNamespaceOf } from '../objects/home-namespace.ts';
+import { restoreHookWarnings } from '../objects/restore-hooks.ts';
+import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
+import { namespacesWithData } from '../plan/next-namespaces.ts';
 import {
   type ReadBackup,
   readBackup,
   latestBackupName,
   type ReadBackupOptions,
-} from '../format/read-backup.ts';
-import { homeNamespaceOf } from '../objects/home-namespace.ts';
-import { restoreHookWarnings } from '../objects/restore-hooks.ts';
-import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
+} from '../read/read-backup.ts';
 import { chooseForNamespaces } from '../retention/cluster-choice.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
-import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 
 interface ClusterSource extends ReadBackupOptions {
   readonly client: Client;

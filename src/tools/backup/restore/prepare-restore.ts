@@ -6,9 +6,9 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { finishedJobsOf } from '../objects/stored-jobs.ts';
+import type { ReadBackup } from '../read/read-backup.ts';
 import { adaptToClusterStorage } from './claims/fit-storage.ts';
 import { openRefresh, type Refresh } from './copies/open-refresh.ts';
 import { withoutExcluded } from './objects/excluded-objects.ts';

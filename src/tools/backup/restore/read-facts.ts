@@ -18,9 +18,9 @@ import {
   type ClusterIdentity,
 } from '../format/backup-format.ts';
 import { readClusterIdentity, clusterOriginOf, recordedIdentity } from '../format/cluster-id.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { setKeyOf } from '../objects/set-name.ts';
+import type { ReadBackup } from '../read/read-backup.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { storedSubject } from './in-place/in-place-plan.ts';

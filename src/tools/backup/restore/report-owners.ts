@@ -5,11 +5,11 @@ import type { Client } from '../../../core/client/client.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { findOwners } from '../../owners/find-owners.ts';
 import { isSuspended } from '../../owners/plan/suspension.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
+import { claimWorkloads, blockerObstacle, listWorkloads } from '../objects/claim-workloads.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { titleOf } from '../objects/stored-objects.ts';
-import { claimWorkloads, blockerObstacle, listWorkloads } from './blockers/claim-workloads.ts';
+import type { ReadBackup } from '../read/read-backup.ts';
 
 export async function reportOwners(
   client: Client,

@@ -14,7 +14,7 @@ import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
+import type { ReadBackup } from '../read/read-backup.ts';
 
 /** Throws OrdinalError `ORD_RESTORE_NAMESPACE`. */
 export async function refuseTerminatingNamespace(client: Client, name: string): Promise<void> {

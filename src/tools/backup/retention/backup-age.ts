@@ -9,7 +9,7 @@ import {
   backupViewForScope,
 } from '../format/scope-view.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
-import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
+import { namespacesWithData } from '../plan/next-namespaces.ts';
 import { historyBreakText, unresolvedBreaks } from './holds.ts';
 import { isSmaller } from './volume-loss.ts';
 

@@ -4,10 +4,10 @@ import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts
 import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.ts';
 import { RESTORED_FROM, RESTORED_UID } from '../../../core/api/ordinal/restore-marks.ts';
-import { volumeRecords } from '../create/volume-records.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { type BackupInfo } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
+import { volumeRecords } from '../objects/volume-records.ts';
 import { staleBackups, smallerVolumeWarnings } from './backup-age.ts';
 import { findHistoryBreaks, unrecordedBackups } from './find-breaks.ts';
 import { checkHistoryBreaks, heldBackups, restoreAdvice } from './holds.ts';

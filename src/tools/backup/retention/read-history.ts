@@ -5,8 +5,8 @@ import {
   type DescribedBackup,
 } from '../format/backup-description.ts';
 import { backupScopeOf, ignoreDamaged, volumeFilesOf } from '../format/backup-format.ts';
+import type { BackupLocation } from '../format/backup-location.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
 
 /** The backups that may have volumes in common with one of `scope`, the oldest first. */
 export async function describeRelatedBackups(

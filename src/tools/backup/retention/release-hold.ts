@@ -9,9 +9,9 @@ import {
   RELEASED_NAMESPACES_FILE,
   namespaceIn,
 } from '../format/backup-format.ts';
+import type { BackupLocation } from '../format/backup-location.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
 import { isPattern } from '../plan/namespace-patterns.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
 import type { OpenedLocation } from '../storage/open-location.ts';
 import { heldBackups } from './holds.ts';
 import { planHoldRelease } from './many-holds.ts';

@@ -13,7 +13,7 @@ import {
   ignoreDamaged,
   type StoredVolumeFiles,
 } from '../format/backup-format.ts';
-import { readIntact, type BackupLocation } from '../storage/backup-location.ts';
+import { readIntact, type BackupLocation } from '../format/backup-location.ts';
 import { planRemoval, type RetentionInput } from './plan-removal.ts';
 import { describeRelatedBackups } from './read-history.ts';
 import { hasRules, REPLACED_DATA_RETENTION_DAYS } from './retention.ts';

@@ -4,8 +4,8 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bytesMaxOf } from '../format/backup-format.ts';
-import type { BackupFileReference } from './backup-location.ts';
-import { digestOfFile } from './bounded-read.ts';
+import type { BackupFileReference } from '../format/backup-location.ts';
+import { digestOfFile } from '../format/bounded-read.ts';
 
 /**
  * The file in a backup's folder that records which parts were checked. SHA256SUMS does not list it.

@@ -14,9 +14,9 @@ import {
   isBackupName,
   SUMS_FILE,
 } from '../format/backup-format.ts';
+import { readIntact, type BackupLocation } from '../format/backup-location.ts';
+import { openRegularFile, readRange } from '../format/bounded-read.ts';
 import { piecesOf, type FileContent } from '../format/content.ts';
-import { readIntact, type BackupLocation } from './backup-location.ts';
-import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeOnExit } from './cleanup/unfinished-files.ts';
 import { readFileOf, removeLeftDrafts, replaceFileDurably, syncFolder } from './folder-location.ts';
 

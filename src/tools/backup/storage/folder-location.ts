@@ -14,14 +14,14 @@ import {
   SUMS_FILE,
   type FileChecksums,
 } from '../format/backup-format.ts';
-import { piecesOf, type FileContent } from '../format/content.ts';
 import {
   readIntact,
   type BackupDraft,
   type BackupLocation,
   type BackupFileReference,
-} from './backup-location.ts';
-import { openRegularFile, readRange } from './bounded-read.ts';
+} from '../format/backup-location.ts';
+import { openRegularFile, readRange } from '../format/bounded-read.ts';
+import { piecesOf, type FileContent } from '../format/content.ts';
 import {
   CHECKS_FILE,
   fileStampOf,

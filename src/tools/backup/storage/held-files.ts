@@ -5,7 +5,7 @@ import { constants, copyFile, link, readdir, rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { exists } from '../../../core/base/path-exists.ts';
 import { AMENDED_FILES, isBackupName } from '../format/backup-format.ts';
-import { readIntact, type BackupLocation } from './backup-location.ts';
+import { readIntact, type BackupLocation } from '../format/backup-location.ts';
 import { besidePathOf, fileLocation } from './file-location.ts';
 
 export function fileLocationWithHolds(path: string, nowMs: () => number): BackupLocation {

@@ -10,11 +10,11 @@ import {
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
 import { isBackupName } from '../format/backup-format.ts';
+import type { BackupLocation } from '../format/backup-location.ts';
 import { isRestic } from '../plan/restic-names.ts';
-import { parseLocation } from '../restic/location.ts';
-import type { BackupLocation } from './backup-location.ts';
 import { folderLocation } from './folder-location.ts';
 import { fileLocationWithHolds } from './held-files.ts';
+import { parseLocation } from './restic/location.ts';
 
 const nowMs = () => systemClock.now();
 
@@ -36,7 +36,7 @@ export async function openLocation(
   if (words.startsWith('s3:')) return await openBucket(words, environment, work);
   if (isRestic(words)) {
     const { base, ...named } = parseLocation(words);
-    const { resticLocation } = await import('../restic/restic-location.ts');
+    const { resticLocation } = await import('./restic/restic-location.ts');
     return {
       place: await resticLocation(base, environment, work ?? operationContextOf({})),
       ...named,

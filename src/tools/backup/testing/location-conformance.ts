@@ -1,7 +1,7 @@
 // What every place for backups does: a folder, a file, and a bucket of any service.
 import { beforeEach, expect, it } from 'vitest';
 import { sha256 } from '../format/backup-format.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
+import type { BackupLocation } from '../format/backup-location.ts';
 
 export const FIRST_BACKUP = '20261221T010000.000Z-shop.web';
 export const SECOND_BACKUP = '20261221T020000.000Z-shop.web';

@@ -1,7 +1,8 @@
 // A backup location in memory, for tests of many nights. Each namespace has one PVC.
-import { withHistory } from '../create/record-history.ts';
+import { withHistory } from '../create/writing/record-history.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { nextBackupName, namespaceScope } from '../format/backup-format.ts';
+import type { BackupLocation } from '../format/backup-location.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import { staleBackups } from '../retention/backup-age.ts';
@@ -12,7 +13,6 @@ import { planHoldRelease } from '../retention/many-holds.ts';
 import { planRemoval } from '../retention/plan-removal.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { selectForAgeCheck, type selectBackupsToList } from '../retention/select-listed.ts';
-import type { BackupLocation } from '../storage/backup-location.ts';
 
 export const DAY_MS = 86_400_000;
 export const here = { system: 'cluster' };

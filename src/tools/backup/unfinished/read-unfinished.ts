@@ -3,14 +3,10 @@ import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { findOwners } from '../../owners/find-owners.ts';
 import { isSuspended, isSuspendedFor } from '../../owners/plan/suspension.ts';
+import { listWorkloads, claimWorkloads, readWorkloadOwners } from '../objects/claim-workloads.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { NamespaceView } from '../objects/namespace-view.ts';
 import { type UnfinishedRestore, findUnfinishedRestores } from '../plan/unfinished-restore.ts';
-import {
-  listWorkloads,
-  claimWorkloads,
-  readWorkloadOwners,
-} from '../restore/blockers/claim-workloads.ts';
 
 /**
  * Returns the unfinished restores that these pods and PVCs show. It sends API requests only if

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { copiedSetsOf } from '../members/copy-risks.ts';
-import { buildApplication, LONG_NODE, rabbitWith } from '../members/members.fixture.ts';
 import { inNamespace } from '../objects/renamed-objects.ts';
+import { copiedSetsOf } from '../restore/copies/copy-risks.ts';
+import { buildApplication, LONG_NODE, rabbitWith } from '../restore/copies/members.fixture.ts';
 import { limitsOfCopy, withLimitsOfCopy } from './copied-members.ts';
 import type { Observation, VerificationVerdict } from './plan/verdict.ts';
 

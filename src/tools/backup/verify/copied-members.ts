@@ -4,9 +4,9 @@ import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { readClusterIdentity, clusterOriginOf } from '../format/cluster-id.ts';
-import type { ReadBackup } from '../format/read-backup.ts';
-import { emptyStartOf, joinRiskOf, type CopiedSet } from '../members/copy-risks.ts';
-import { mayReachCluster, withAssumption } from '../members/may-reach-cluster.ts';
+import type { ReadBackup } from '../read/read-backup.ts';
+import { emptyStartOf, joinRiskOf, type CopiedSet } from '../restore/copies/copy-risks.ts';
+import { mayReachCluster, withAssumption } from '../restore/copies/may-reach-cluster.ts';
 import { lastCrashOf, type ObservedPod } from './plan/server-crash.ts';
 import type { Observation, VerificationVerdict } from './plan/verdict.ts';
 

@@ -51,7 +51,7 @@ import { timeoutOf, type OperationContext } from '../../../core/volume-copy/oper
 import { deleteNamespace, deleteClaim } from '../../../core/volume-guard/guard.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { titleOf } from '../objects/stored-objects.ts';
-import { applyCopyQuota } from './copy-quota.ts';
+import { applyCopyQuota } from '../restore/isolated/copy-quota.ts';
 
 const TRIAL_COPY = { is: 'own-copy', of: 'the verification' } as const;
 const TEMPORARY = 'temporary';

@@ -13,19 +13,24 @@ import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { REFUSED } from '../../../core/volume-guard/return-volume.ts';
 import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
-import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
+import { deleteRetainedVolumes, isProvisionedFor } from '../create/snapshots/retained-copies.ts';
 import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
 import { deleteUnexaminedClaim, cleanupContextOf } from '../restore/claims/new-volumes.ts';
+import type { GatedObjects } from '../restore/isolated/gated-objects.ts';
+import {
+  isolate,
+  isolateAndCheck,
+  labelFetchingHelpers,
+  type Isolation,
+} from '../restore/isolated/isolation.ts';
+import { withStartGate } from '../restore/isolated/start-gate.ts';
+import { isolationLeakOf, trialCopy } from '../restore/isolated/trial-copy.ts';
 import { restoreObjects } from '../restore/objects/restore-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { refuseExistingVolumes, withProvisioningClasses } from './fresh-volumes.ts';
-import type { GatedObjects } from './gated-objects.ts';
-import { isolate, isolateAndCheck, labelFetchingHelpers, type Isolation } from './isolation.ts';
 import { observeCopy, type RestoredCopy } from './observe-copy.ts';
 import type { Observation } from './plan/verdict.ts';
 import { withScratchNamespace, type ScratchNamespace } from './scratch-namespace.ts';
-import { withStartGate } from './start-gate.ts';
-import { isolationLeakOf, trialCopy } from './trial-copy.ts';
 
 interface Attempt extends RestoredCopy {
   readonly withoutIsolation?: boolean | undefined;

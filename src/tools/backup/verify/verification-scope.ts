@@ -9,8 +9,8 @@ import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts'
 import { overrideVariantsOf, namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { isSetName, type SetName } from '../objects/set-name.ts';
 import { workloadObjects } from '../objects/set-objects.ts';
+import { isExternalName, isWorkload, isolationLeakOf } from '../restore/isolated/trial-copy.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
-import { isExternalName, isWorkload, isolationLeakOf } from './trial-copy.ts';
 
 export interface VerificationScope {
   readonly wanted: readonly ObjectToRestore[];

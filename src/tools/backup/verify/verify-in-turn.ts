@@ -6,10 +6,10 @@ import { describeBackups } from '../format/backup-description.ts';
 import { backupScopeOf } from '../format/backup-format.ts';
 import { readClusterIdentity, clusterOriginOf } from '../format/cluster-id.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
+import { nextNamespaces } from '../plan/next-namespaces.ts';
+import { POLICIES_NOT_ENFORCED_TEXT } from '../restore/isolated/isolation.ts';
 import { hasRules } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
-import { POLICIES_NOT_ENFORCED_TEXT } from './isolation.ts';
-import { nextNamespaces } from './plan/next-namespaces.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
 
 /**

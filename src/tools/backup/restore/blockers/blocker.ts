@@ -36,6 +36,7 @@ import {
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { sha256 } from '../../format/backup-format.ts';
+import { isPodOf, type ClaimWorkload } from '../../objects/claim-workloads.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import {
   BEFORE_BLOCKER_LABEL,
@@ -44,8 +45,7 @@ import {
   occupiesNode,
   RESTORED_BY_ANNOTATION,
   withClaims,
-} from '../plan/blocker-pod.ts';
-import { isPodOf, type ClaimWorkload } from './claim-workloads.ts';
+} from '../../plan/blocker-pod.ts';
 
 /**
  * How long a blocker may stay unschedulable. kube-scheduler retries a pod after at most 10 seconds.

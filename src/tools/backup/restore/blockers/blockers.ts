@@ -9,6 +9,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { isRestoreBlockerPod } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { isPartlyRestored } from '../../../../core/api/ordinal/restore-marks.ts';
+import { allOrFirstError } from '../../../../core/base/all-or-first-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { type OperationContext } from '../../../../core/volume-copy/operation-context.ts';
@@ -16,16 +17,23 @@ import { isUnexamined } from '../../../../core/volume-guard/plan/reason.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { isSuspendedFor, resumeCommands } from '../../../owners/plan/suspension.ts';
 import { resumeOwners } from '../../../owners/suspend-owners.ts';
-import { allOrFirstError } from '../../all-or-first-error.ts';
+import {
+  blockerObstacle,
+  claimWorkloads,
+  listWorkloads,
+  type ClaimWorkload,
+  type LiveAndStoredWorkloads,
+  readWorkloadOwners,
+} from '../../objects/claim-workloads.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { viewNamespace, type NamespaceView } from '../../objects/namespace-view.ts';
-import { claimFacts } from '../claims/claim-facts.ts';
 import {
   claimsOfBlocker,
   isBlockerActive,
   isBlockerNeeded,
   withClaims,
-} from '../plan/blocker-pod.ts';
+} from '../../plan/blocker-pod.ts';
+import { claimFacts } from '../claims/claim-facts.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
 import {
   blockerNameOf,
@@ -35,14 +43,6 @@ import {
   removeBlocker,
   replacePendingPods,
 } from './blocker.ts';
-import {
-  blockerObstacle,
-  claimWorkloads,
-  listWorkloads,
-  type ClaimWorkload,
-  type LiveAndStoredWorkloads,
-  readWorkloadOwners,
-} from './claim-workloads.ts';
 import { stopPodsUsingClaims } from './stop-pods-using-claims.ts';
 import { stopUnblockableWorkloads } from './unblocked-workloads.ts';
 

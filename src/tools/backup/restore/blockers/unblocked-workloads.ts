@@ -17,8 +17,8 @@ import {
   type Owner,
 } from '../../../owners/plan/suspension.ts';
 import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
+import { type ClaimWorkload, readWorkloadOwners } from '../../objects/claim-workloads.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import { type ClaimWorkload, readWorkloadOwners } from './claim-workloads.ts';
 
 export interface UnblockableWorkloads {
   /** The workloads that cannot be blocked, each with the reason. */

@@ -8,7 +8,7 @@ import { BACKUP_MANAGER } from '../../../../core/volume-copy/leased-job.ts';
 import { UNEXAMINED } from '../../../../core/volume-guard/plan/reason.ts';
 import type { NamespaceView } from '../../objects/namespace-view.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
-import { occupiesNode, unusedClaimsIn } from '../plan/blocker-pod.ts';
+import { occupiesNode, unusedClaimsIn } from '../../plan/blocker-pod.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
 
 /** The application's pods that are scheduled, have not ended, and use one of the PVCs. */

@@ -14,6 +14,7 @@ import { ignoring, isConflict, isNotFound } from '../../../../core/api/meta/stat
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { RESTORED_FROM, RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
+import { transferAll } from '../../../../core/base/all-or-first-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -45,11 +46,10 @@ import {
   deletedWith,
 } from '../../../../core/volume-guard/plan/reason.ts';
 import { finishVolumeReturns } from '../../../../core/volume-guard/return-volume.ts';
-import { transferAll } from '../../all-or-first-error.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers, mountRequestsOf, type ClaimUser } from '../../objects/claim-users.ts';
 import { viewNamespace } from '../../objects/namespace-view.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import { liveSet } from '../in-place/restored-members.ts';
 import { claimState } from '../plan/claim-state.ts';

@@ -19,16 +19,16 @@ import type { Client } from '../../../../core/client/client.ts';
 import { readDriverNames } from '../../../../core/client/csi-drivers.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
+import { namedVolumeOf } from '../../plan/own-volume.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import {
   defaultAmong,
   defaultClassAnnotationsOf,
   type ClusterStorage,
 } from '../plan/cluster-storage.ts';
-import { namedVolumeOf } from '../plan/own-volume.ts';
 import { planClasses } from '../plan/plan-classes.ts';
 import { parseClassMapping, withMappedClasses, type ClassMapping } from './class-mapping.ts';
 

@@ -49,12 +49,12 @@ import {
 } from '../../../../core/volume-guard/plan/reason.ts';
 import { returnVolume, claimLeftBoundText } from '../../../../core/volume-guard/return-volume.ts';
 import { archiveFormatOf } from '../../format/volume-data.ts';
-import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import {
   hasUnfinishedCopy,
   UNFINISHED_COPY_ANNOTATION,
   NAMED_VOLUME_ANNOTATION,
-} from '../plan/own-volume.ts';
+} from '../../plan/own-volume.ts';
+import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import { awaitBinding } from './await-binding.ts';
 import { rereadClaim, patchClaim } from './claim-identity.ts';
 import type { ClaimBinding } from './restore-class.ts';

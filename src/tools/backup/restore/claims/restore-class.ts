@@ -26,9 +26,9 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
+import { ownVolumeOf, namedVolumeOf } from '../../plan/own-volume.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
-import { ownVolumeOf, namedVolumeOf } from '../plan/own-volume.ts';
 import { withUsableAttributesClasses } from './attributes-class.ts';
 
 type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;

@@ -9,7 +9,7 @@ import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
-import { claimWorkloads, listWorkloads } from '../blockers/claim-workloads.ts';
+import { claimWorkloads, listWorkloads } from '../../objects/claim-workloads.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
 const usedClaims = (workload: KubernetesObject, claims: readonly string[]) =>

@@ -17,16 +17,16 @@ import {
   memberClaimParts,
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
-import { isCoordinationRecord } from '../../members/coordination-record.ts';
+import { isCoordinationRecord } from '../../../members/plan/coordination-record.ts';
+import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
+import { synchronousMembersIn } from '../../../members/plan/patroni.ts';
+import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { ordinalInName } from '../../objects/set-objects.ts';
-import { claimWorkloads } from '../blockers/claim-workloads.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { workloadKeyOf } from '../claims/unmounted-claims.ts';
-import { owningDatabaseOf } from './databases-of-set.ts';
-import { synchronousMembersIn } from './patroni.ts';
 
 /** What the namespace of the copy has now. */
 interface PresentCopy {

@@ -22,19 +22,23 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
+import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
+import {
+  isConfigurationRecord,
+  runsPatroni,
+  WITHOUT_DATABASE,
+} from '../../../members/plan/patroni.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { coordinationRecords } from '../in-place/coordination-records.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
 import { liveSet } from '../in-place/restored-members.ts';
 import { readMongodb } from '../operators/check-own-databases.ts';
 import { serversUsing } from './backup-for-copy.ts';
-import { owningDatabaseOf } from './databases-of-set.ts';
 import { blockingPatch, blocksHosts, hostsOfMongodb } from './mongodb-hosts.ts';
-import { isConfigurationRecord, runsPatroni, WITHOUT_DATABASE } from './patroni.ts';
 
 interface CopiedDatabases {
   /** The backup and the subject for the copy. */

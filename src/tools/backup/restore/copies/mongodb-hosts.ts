@@ -10,7 +10,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { owningDatabaseOf } from './databases-of-set.ts';
+import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
 
 /** A TCP connection to the broadcast address fails at once, and sends no packet. */
 const NOWHERE = '255.255.255.255';

@@ -13,15 +13,15 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { readVolume } from '../../../../core/volume-guard/guard.ts';
-import { rereadClaim } from '../claims/claim-identity.ts';
-import { createClaimFromBackup, pointVolumeAt } from '../claims/new-volumes.ts';
-import { bindingOf } from '../claims/restore-class.ts';
 import {
   hasUnfinishedCopy,
   namedVolumeOf,
   ownVolumeOf,
   withNamedVolume,
-} from '../plan/own-volume.ts';
+} from '../../plan/own-volume.ts';
+import { rereadClaim } from '../claims/claim-identity.ts';
+import { createClaimFromBackup, pointVolumeAt } from '../claims/new-volumes.ts';
+import { bindingOf } from '../claims/restore-class.ts';
 import type { RestoredMember } from './restored-members.ts';
 
 /** Kubernetes binds a new PVC to an available volume within this time. */

@@ -11,12 +11,12 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { configMaps } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import { isCoordinationRecord } from '../../members/coordination-record.ts';
+import { isCoordinationRecord } from '../../../members/plan/coordination-record.ts';
 import {
   isConfigurationRecord,
   synchronousMembersIn,
   WITHOUT_DATABASE,
-} from '../copies/patroni.ts';
+} from '../../../members/plan/patroni.ts';
 import { objectCreator } from '../objects/create-objects.ts';
 
 export async function coordinationRecords(client: Client, sets: readonly AnySet[]) {

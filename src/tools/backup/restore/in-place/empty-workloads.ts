@@ -21,14 +21,14 @@ import { runningUserOf } from '../../../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import { STORAGE_ENTRIES } from '../../../../core/volume-guard/plan/storage-entries.ts';
 import { lookForAnyFile, type LookResult } from '../../../stops/find-any-file.ts';
-import { examineDatabases } from '../../create/examine-databases.ts';
-import type { Visitor } from '../../files/visit-archive.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
+import { examineDatabases } from '../../create/databases/examine-databases.ts';
+import type { Visitor } from '../../format/visit-archive.ts';
 import { mountRequestsOf, podsUsing } from '../../objects/claim-users.ts';
+import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
-import { claimWorkloads } from '../blockers/claim-workloads.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { restoredMembers, type RestoredMember, type RestoredVolume } from './restored-members.ts';
 
 /** Directories alone do not compress to this size, so a larger archive need not be read. */

@@ -8,7 +8,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { isReadWriteOncePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { forbidsSecondMount } from '../../../../core/volume-copy/second-mount.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { withStorageAccess } from '../isolated/storage-access.ts';
 import { VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';

@@ -15,9 +15,9 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { RESTORED_BY_ANNOTATION, PROTECTED_CLAIMS_ANNOTATION } from '../../plan/blocker-pod.ts';
 import { FILLED_FROM_ANNOTATION, RESTORE_RECORD } from '../../plan/restore-record.ts';
 import { isUsedByOtherRestore, patchPod } from '../blockers/blocker.ts';
-import { RESTORED_BY_ANNOTATION, PROTECTED_CLAIMS_ANNOTATION } from '../plan/blocker-pod.ts';
 
 const OTHER_MS_MAX = 24 * 3600 * 1000;
 const WRITE_MS_MAX = 60_000;

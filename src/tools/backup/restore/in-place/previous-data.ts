@@ -11,11 +11,12 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { backupObjects } from '../../create/backup-objects.ts';
-import type { BackupOutput } from '../../create/part-writer.ts';
-import { writeBackup } from '../../create/write-backup.ts';
+import { backupObjects } from '../../create/objects/backup-objects.ts';
+import type { BackupOutput } from '../../create/writing/part-writer.ts';
+import { writeBackup } from '../../create/writing/write-backup.ts';
 import { describeBackups, isReplacedDataOfCopy } from '../../format/backup-description.ts';
 import { scopeName, backupScopeOf } from '../../format/backup-format.ts';
+import type { BackupLocation } from '../../format/backup-location.ts';
 import { readClusterIdentity, clusterOriginOf } from '../../format/cluster-id.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
@@ -24,7 +25,6 @@ import { type RestoreRecord, undoArguments } from '../../plan/restore-record.ts'
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import { removeBackups } from '../../retention/remove-old.ts';
 import { expiredDataOfCopy } from '../../retention/retention.ts';
-import type { BackupLocation } from '../../storage/backup-location.ts';
 import { isFolder, isRemote, openLocation } from '../../storage/open-location.ts';
 import { isRefreshOfCopy } from '../plan/decide-restore.ts';
 import { restoreRecordFor, backupPathOf, type DecidedRestore } from '../restore-command.ts';

@@ -2,6 +2,7 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoring, isConflict } from '../../../../core/api/meta/status-error.ts';
+import { allOrFirstError } from '../../../../core/base/all-or-first-error.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import {
@@ -10,9 +11,8 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import { isUnexamined } from '../../../../core/volume-guard/plan/reason.ts';
-import { allOrFirstError } from '../../all-or-first-error.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { viewNamespace } from '../../objects/namespace-view.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import { restoreClaims } from '../claims/restore-claims.ts';
 import { claimState } from '../plan/claim-state.ts';

@@ -15,10 +15,10 @@ import {
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import type { LossReason } from '../../../../core/volume-guard/plan/reason.ts';
-import type { BackupOutput } from '../../create/part-writer.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
+import type { BackupOutput } from '../../create/writing/part-writer.ts';
 import type { PlannedReplacement } from '../../format/volume-data.ts';
 import { mountRequestsOf } from '../../objects/claim-users.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { refuseForeignEntries } from './foreign-entries.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
 

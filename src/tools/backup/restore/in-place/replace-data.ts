@@ -11,6 +11,7 @@ import {
   hasKeptData,
 } from '../../../../core/api/ordinal/restore-marks.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
+import { allOrFirstError, transferAll } from '../../../../core/base/all-or-first-error.ts';
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
@@ -30,10 +31,13 @@ import {
   type LossReason,
   UNEXAMINED,
 } from '../../../../core/volume-guard/plan/reason.ts';
-import { allOrFirstError, transferAll } from '../../all-or-first-error.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
+import {
+  PROTECTED_CLAIMS_ANNOTATION,
+  claimsOfBlocker,
+  RESTORED_BY_ANNOTATION,
+} from '../../plan/blocker-pod.ts';
 import {
   RESTORE_RECORD,
   REPLACED_DATA,
@@ -41,16 +45,12 @@ import {
   FILLED_FROM_ANNOTATION,
 } from '../../plan/restore-record.ts';
 import { mayHaveUnpackedFiles } from '../../plan/unfinished-restore.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { listBlockingRestores } from '../../unfinished/read-unfinished.ts';
 import { patchPod } from '../blockers/blocker.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { assertOnlyHelpersUse, patchClaim } from '../claims/claim-identity.ts';
 import { keptDataText } from '../claims/new-volumes.ts';
-import {
-  PROTECTED_CLAIMS_ANNOTATION,
-  claimsOfBlocker,
-  RESTORED_BY_ANNOTATION,
-} from '../plan/blocker-pod.ts';
 import { hasUnsavedData } from '../plan/claim-state.ts';
 import { ORIGINALS_ANNOTATION, originalsText } from '../plan/copy-record.ts';
 import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';

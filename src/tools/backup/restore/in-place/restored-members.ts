@@ -20,10 +20,10 @@ import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.t
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
 import { viewNamespace } from '../../objects/namespace-view.ts';
 import { backupBeingWritten } from '../../plan/unfinished-restore.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { claimFacts } from '../claims/claim-facts.ts';
 import { refuseTwoReservations } from '../claims/restore-class.ts';
 import {

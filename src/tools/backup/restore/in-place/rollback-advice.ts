@@ -27,10 +27,10 @@ import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client, ListSelection } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { overrideVariantsOf, podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { manifestWordsOf, revisionOfRecord } from '../../objects/helm-release.ts';
 import { setWithRevisionTemplate } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 
 export interface UpgradedWorkload {
   readonly present: KubernetesObject;

@@ -4,9 +4,9 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { objectWithDependents } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 
 /**
  * Returns the set that has the member with this ordinal. For an operator's object, it searches that

@@ -7,9 +7,9 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 import { isRollback } from '../../../stops/plan/next-pod.ts';
 import type { StopFacts } from '../../../stops/plan/stop-facts.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { revisionOfPod } from '../../objects/member-revisions.ts';
 import { notesOtherRevisions, setVersionsToRestore } from '../../objects/rollouts.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 
 export function undoesFailedUpgrade(facts: StopFacts, backup: ReadBackup): boolean {
   const { set, pods = [] } = facts;

@@ -5,7 +5,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { reasonsAgainstStop, type StopConcern } from '../../../stops/plan/stop-reasons.ts';
 import { readNextPodFacts } from '../../../stops/read-next-pod.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { undoesFailedUpgrade } from './stuck-rollout.ts';
 

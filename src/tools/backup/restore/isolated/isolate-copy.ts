@@ -21,7 +21,7 @@ import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { podTemplateOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
+import { listWorkloads } from '../../objects/claim-workloads.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { workloadObjects } from '../../objects/set-objects.ts';
 import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
@@ -31,15 +31,15 @@ import {
   isRehearsalPolicy,
   REHEARSAL_POLICY,
 } from '../../plan/isolation-policy.ts';
-import { applyCopyQuota } from '../../verify/copy-quota.ts';
-import { isolate, isolateAndCheck, labelFetchingHelpers } from '../../verify/isolation.ts';
-import { withStartGate } from '../../verify/start-gate.ts';
-import { MESH_KEYS, meshOptInPatch } from '../../verify/without-mesh.ts';
-import { listWorkloads } from '../blockers/claim-workloads.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { selectionOf, type RestoreDecision } from '../plan/decide-restore.ts';
+import { applyCopyQuota } from './copy-quota.ts';
 import { objectsToRestore } from './isolated-objects.ts';
+import { isolate, isolateAndCheck, labelFetchingHelpers } from './isolation.ts';
+import { withStartGate } from './start-gate.ts';
 import { createLease } from './storage-access.ts';
+import { MESH_KEYS, meshOptInPatch } from './without-mesh.ts';
 
 export interface IsolatedCopy {
   readonly backup: ReadBackup;

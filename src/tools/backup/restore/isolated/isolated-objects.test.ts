@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { planIsolation } from './isolate-copy.ts';
 import { objectsToRestore } from './isolated-objects.ts';
 import { isolationChanges } from './isolation-changes.ts';

@@ -13,14 +13,12 @@ import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
 import { podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { withPodSpec } from '../../objects/claim-users.ts';
 import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { resumeAdvice } from '../../objects/stored-jobs.ts';
-import { confineToNamespace, isExternalName } from '../../verify/trial-copy.ts';
-import { withoutMesh } from '../../verify/without-mesh.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { blockingPatch, hostsOfMongodb } from '../copies/mongodb-hosts.ts';
 import {
   selectObjects,
@@ -31,6 +29,8 @@ import {
 import { withMergePatches } from '../operators/for-operators.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
 import { isRoute, waysToReachOriginal, originalNamesOf } from '../precautions/reach.ts';
+import { confineToNamespace, isExternalName } from './trial-copy.ts';
+import { withoutMesh } from './without-mesh.ts';
 
 /** The objects that a restore creates, isolated if that is asked for. */
 export function objectsToRestore(

@@ -1,11 +1,11 @@
 // Tells the user of a plain copy what `--isolated` would have removed. It compares the two copies,
 // so that there is no second list of kinds and fields. Pure.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { MESH_KEYS } from '../../verify/without-mesh.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isolatedObjects } from './isolated-objects.ts';
+import { MESH_KEYS } from './without-mesh.ts';
 
 const WITHOUT_EFFECT = [
   // An isolated Service is rebuilt from a few fields, so it also loses defaults and tools' records.

@@ -4,13 +4,13 @@ import { networkPolicies } from '../../../../core/api/other-resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { createLeasedJob, newJobName } from '../../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import {
   ISOLATION_LABEL,
   isRehearsalPolicy,
   REHEARSAL_POLICY,
 } from '../../plan/isolation-policy.ts';
-import { allowFetching, labelFetchingHelpers } from '../../verify/isolation.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
+import { allowFetching, labelFetchingHelpers } from './isolation.ts';
 
 /** `partial` if another NetworkPolicy lets pods out. Undefined unless the namespace is isolated. */
 export async function isolationOf(client: Client, namespace: string) {

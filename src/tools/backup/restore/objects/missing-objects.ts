@@ -12,7 +12,7 @@ import { builtinResources } from '../../../../core/api/resources.ts';
 import { commandOf, quoted, type Command } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { isCoordinationRecord } from '../../members/coordination-record.ts';
+import { isCoordinationRecord } from '../../../members/plan/coordination-record.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
 import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';

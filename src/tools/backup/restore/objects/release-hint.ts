@@ -6,10 +6,10 @@ import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { isHelmRecordOf, releaseOf } from '../../objects/helm-release.ts';
 import { ownerOfSets } from '../../objects/operated-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 
 /**
  * Warns if the restored objects belong to a Helm release that is not installed. Call it only after

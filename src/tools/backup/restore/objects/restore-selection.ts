@@ -12,7 +12,6 @@ import { assert } from '../../../../core/base/pure/assert.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
 import type { MemberRevisions } from '../../objects/member-revisions.ts';
@@ -35,6 +34,7 @@ import {
 import { isRevision } from '../../objects/set-objects.ts';
 import { suspendedJob } from '../../objects/stored-jobs.ts';
 import { isRecreatedByController } from '../../objects/stored-objects.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import { machineSpecificObjects } from './machine-objects.ts';
 
 export interface RestoreSelection {

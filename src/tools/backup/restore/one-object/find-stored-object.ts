@@ -18,11 +18,11 @@ import { isCutShort, type DescribedBackup } from '../../format/backup-descriptio
 import { backupScopeOf, namespaceScope } from '../../format/backup-format.ts';
 import { clusterOriginOf, readClusterIdentity } from '../../format/cluster-id.ts';
 import { inOrderOfTime } from '../../format/future-backups.ts';
-import { readBackup, type ReadBackup } from '../../format/read-backup.ts';
 import { backupViewForScope } from '../../format/scope-view.ts';
 import { mayBelongToWorkload } from '../../objects/read-objects.ts';
 import { ordinalInName } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
+import { readBackup, type ReadBackup } from '../../read/read-backup.ts';
 import { cutShortText, failedVerificationText } from '../../retention/last-backup.ts';
 import { describeRelatedBackups } from '../../retention/read-history.ts';
 import { refuseSeveralClusters } from '../../retention/several-clusters.ts';

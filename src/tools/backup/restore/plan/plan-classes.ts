@@ -4,8 +4,8 @@ import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/
 import { hasDriver } from '../../../../core/api/storage/has-driver.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
+import { namedVolumeOf, ownVolumeOf } from '../../plan/own-volume.ts';
 import { defaultAmong, type ClusterStorage } from './cluster-storage.ts';
-import { namedVolumeOf, ownVolumeOf } from './own-volume.ts';
 
 export interface ClassNeeds {
   /** The PVCs that get data, with the classes that the user has chosen. */

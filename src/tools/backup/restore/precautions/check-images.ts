@@ -4,11 +4,11 @@ import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/ob
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
+import { claimWorkloads, listWorkloads } from '../../objects/claim-workloads.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
 import { setVersionsToRestore } from '../../objects/rollouts.ts';
 import { CLAIM_SUBJECT } from '../../objects/set-name.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import { claimWorkloads, listWorkloads } from '../blockers/claim-workloads.ts';
 import { workloadKeyOf } from '../claims/unmounted-claims.ts';
 import { imagesOf, rollbackAdvice, type UpgradedWorkload } from '../in-place/rollback-advice.ts';
 import { isForCopy } from '../plan/decide-restore.ts';

@@ -11,9 +11,9 @@ import {
   withMembership,
   type CopiedSet,
   type JoinRisk,
-} from '../../members/copy-risks.ts';
-import { mayReachCluster, withAssumption } from '../../members/may-reach-cluster.ts';
-import { unreadableCopyOf } from '../../members/unreadable-copy.ts';
+} from '../copies/copy-risks.ts';
+import { mayReachCluster, withAssumption } from '../copies/may-reach-cluster.ts';
+import { unreadableCopyOf } from '../copies/unreadable-copy.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { isolatedCopyCommand } from '../restore-command.ts';
 import { REACHES_ORIGINAL } from './check-new-objects.ts';

@@ -5,7 +5,7 @@ import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
-import { membershipOf } from '../../members/membership.ts';
+import { membershipOf } from '../../../members/plan/membership.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { coordinationRecords } from '../in-place/coordination-records.ts';

@@ -2,7 +2,7 @@
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import { membershipOf } from '../../members/membership.ts';
+import { membershipOf } from '../../../members/plan/membership.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { namesInDataError } from '../copies/open-refresh.ts';
 import type { CheckedRestore } from './precaution.ts';

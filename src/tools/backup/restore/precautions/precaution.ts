@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import type { ReadBackup } from '../../format/read-backup.ts';
+import type { ReadBackup } from '../../read/read-backup.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 

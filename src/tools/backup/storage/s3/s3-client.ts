@@ -13,9 +13,9 @@ import {
   type OutageOptions,
 } from '../../../../core/client/outage.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
+import { readStreamUpTo } from '../../format/bounded-read.ts';
 import { digestsOf, type FileContent } from '../../format/content.ts';
 import { certificateAdvice } from '../../plan/certificate-advice.ts';
-import { readStreamUpTo } from '../bounded-read.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 

@@ -7,7 +7,7 @@ import {
   SUMS_FILE,
   fileTooLargeError,
 } from '../../format/backup-format.ts';
-import { readIntact, type BackupLocation } from '../backup-location.ts';
+import { readIntact, type BackupLocation } from '../../format/backup-location.ts';
 import {
   ARCHIVE_CLASSES,
   ResponseTooLarge,

@@ -1,10 +1,10 @@
 // What real services do that a simple bucket does not: they archive, protect, redirect and refuse.
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { formatSums, sha256 } from '../../format/backup-format.ts';
-import { listBackups, readBackup } from '../../format/read-backup.ts';
+import type { BackupLocation } from '../../format/backup-location.ts';
+import { listBackups, readBackup } from '../../read/read-backup.ts';
 import { removeExpiredBackups } from '../../retention/remove-old.ts';
 import { startS3Server, type S3Server } from '../../testing/s3-server.ts';
-import type { BackupLocation } from '../backup-location.ts';
 import { openLocation } from '../open-location.ts';
 import { s3Client } from './s3-client.ts';
 import { s3Location } from './s3-location.ts';

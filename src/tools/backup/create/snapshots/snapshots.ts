@@ -1,0 +1,335 @@
+// Takes snapshots of PVCs. All are requested before any is waited for: on a cloud a snapshot is cut
+// at once, but becomes ready only after its upload.
+import type {
+  LabelSelector,
+  ObjectMeta,
+  OwnerReference,
+  PersistentVolumeClaim,
+} from '../../../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
+import {
+  ignoring,
+  isForbidden,
+  isNotFoundOrForbidden,
+  isNotFound,
+} from '../../../../core/api/meta/status-error.ts';
+import {
+  GROUP_SNAPSHOT_GROUP,
+  volumeGroupSnapshots,
+  type VolumeGroupSnapshot,
+} from '../../../../core/api/snapshot/group-snapshot-resources.ts';
+import {
+  SNAPSHOT_GROUP,
+  volumeSnapshots,
+  type VolumeSnapshot,
+} from '../../../../core/api/snapshot/snapshot-resources.ts';
+import {
+  LOCAL_PROVISIONER,
+  OMIT_UNCHANGED_SINCE,
+  withOmissionAnnotation,
+} from '../../../../core/api/storage/volume-disk.ts';
+import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { pollUntilDefined } from '../../../../core/client/poll.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
+import { setContentPolicyDelete } from './retained-copies.ts';
+import { claimProvisionerOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
+
+/** Snapshots of large volumes take their time. */
+const SNAPSHOT_MS_MAX = 24 * 3600 * 1000;
+/**
+ * How long an error must persist to count as permanent, because another driver's controller may
+ * briefly set one.
+ */
+const FINAL_ERROR_MS = 5000;
+/**
+ * Matches the configuration errors that the snapshot controller reports before it calls any driver.
+ */
+const MISCONFIGURED = /snapshot ?class|CSI PersistentVolumeSource/i;
+/**
+ * How long a snapshot may stay without a status before the cluster is assumed to have no snapshot
+ * controller. A controller normally responds within seconds.
+ */
+const NO_STATUS_MS = 60_000;
+
+export const WITHOUT_SNAPSHOTS_ADVICE =
+  'use --without-snapshots, which stops one member at a time to copy its volumes';
+
+/**
+ * Either the PVCs of one set, whose snapshots should be taken at the same moment, or a single PVC.
+ */
+export interface ClaimGroup {
+  /** Selects the PVCs; absent for a single PVC. */
+  readonly selector?: LabelSelector;
+  readonly claims: readonly PersistentVolumeClaim[];
+}
+
+export interface ClaimSnapshot {
+  readonly claim: PersistentVolumeClaim;
+  readonly snapshot: VolumeSnapshot;
+  /** An ID that is equal for snapshots that were taken at one moment. */
+  readonly moment: string;
+}
+
+export interface SnapshotPlan {
+  readonly groups: readonly (ClaimGroup & { readonly groupClass: SnapshotClass | undefined })[];
+  readonly classes: ReadonlyMap<PersistentVolumeClaim, SnapshotClass>;
+}
+
+/** Creates nothing. Throws OrdinalError `ORD_SNAPSHOT` for a PVC that cannot have snapshots. */
+export async function planSnapshots(
+  client: Client,
+  groups: readonly ClaimGroup[],
+): Promise<SnapshotPlan> {
+  const known = snapshotClasses(client);
+  const classes = new Map<PersistentVolumeClaim, SnapshotClass>();
+  for (const claim of groups.flatMap(({ claims }) => claims)) {
+    const found = await known.ofClaim(claim);
+    if (typeof found === 'string') throw snapshotError(claim, found);
+    classes.set(claim, found);
+  }
+  const withClass = async (group: ClaimGroup) => ({
+    ...group,
+    groupClass: group.selector && (await known.ofGroup(group.claims)),
+  });
+  return { groups: await Promise.all(groups.map(withClass)), classes };
+}
+
+/** Receives PVCs that could not be read. If it throws, the whole backup fails. */
+export type OnFailure = (claims: readonly PersistentVolumeClaim[], error: unknown) => void;
+
+interface SnapshotRequest {
+  readonly plan: SnapshotPlan;
+  readonly owner: OwnerReference;
+  /** See `OMIT_UNCHANGED_SINCE`. */
+  readonly omitsUnchangedSince: number | undefined;
+  /** Called with OrdinalError `ORD_SNAPSHOT`. */
+  readonly onFailure: OnFailure;
+  /** Called when all have been requested. */
+  readonly onRequested?: () => void;
+  /** Called when all snapshots have been cut, which may be long before they are ready to use. */
+  readonly onCut?: (() => Promise<void>) | undefined;
+}
+
+/**
+ * Takes the snapshots, with `request.owner` as their owner. Resolves when each of them is ready or
+ * has failed.
+ */
+export async function takeSnapshots(
+  client: Client,
+  request: SnapshotRequest,
+  work: OperationContext,
+): Promise<ClaimSnapshot[]> {
+  const { onFailure, onCut } = request;
+  const created: AnySnapshot[] = [];
+  try {
+    let taken = await requestAll(client, { ...request, created }, work);
+    request.onRequested?.();
+    if (onCut) {
+      taken = await awaitAll(client, { taken, onFailure, isCutEnough: true }, work);
+      await onCut();
+    }
+    return await awaitAll(client, { taken, onFailure, isCutEnough: false }, work);
+  } finally {
+    await Promise.all(created.map((snapshot) => setContentPolicyDelete(client, snapshot)));
+  }
+}
+
+type AnySnapshot = VolumeSnapshot | VolumeGroupSnapshot;
+
+/** `created` receives each snapshot, also if the request for another one fails. */
+async function requestAll(
+  client: Client,
+  request: SnapshotRequest & { readonly created: AnySnapshot[] },
+  work: OperationContext,
+): Promise<ClaimSnapshot[]> {
+  const { plan, owner, omitsUnchangedSince, onFailure, created } = request;
+  const namespace = namespaceOf(plan.groups[0]?.claims[0] ?? {});
+  let count = 0;
+  const newMetadata = () => ({
+    namespace,
+    name: `${owner.name}-${count++}`,
+    ownerReferences: [owner],
+    ...(omitsUnchangedSince !== undefined && {
+      annotations: { [OMIT_UNCHANGED_SINCE]: `${omitsUnchangedSince}` },
+    }),
+  });
+  const takeOne = async (claim: PersistentVolumeClaim): Promise<ClaimSnapshot> => {
+    const wanted = snapshotOf(claim, newMetadata(), plan.classes.get(claim));
+    const snapshot = await client
+      .resource(volumeSnapshots)
+      .create(wanted)
+      .catch((cause: unknown) => {
+        if (!isNotFound(cause) && !isForbidden(cause)) throw cause;
+        throw snapshotError(claim, errorMessage(cause));
+      });
+    created.push(snapshot);
+    return { claim, snapshot, moment: uidOf(snapshot) };
+  };
+  const takeGroup = async ({ selector, claims, groupClass }: SnapshotPlan['groups'][number]) => {
+    const wanted = selector && groupClass && groupSnapshotOf(selector, newMetadata(), groupClass);
+    const group = wanted && (await createGroup(client, wanted));
+    if (group) created.push(group);
+    const members = group ? await snapshotsOfGroup(client, { group, claims }, work) : [];
+    created.push(...members);
+    return await Promise.all(
+      claims.map(async (claim) => {
+        const isOfClaim = ({ spec }: VolumeSnapshot) =>
+          spec.source.persistentVolumeClaimName === nameOf(claim);
+        const snapshot = members.find(isOfClaim);
+        return group && snapshot ? { claim, snapshot, moment: uidOf(group) } : await takeOne(claim);
+      }),
+    );
+  };
+  const failing = (claims: readonly PersistentVolumeClaim[]) => (error: unknown) => {
+    onFailure(claims, error);
+    return undefined;
+  };
+  const requests = plan.groups.map((group) => takeGroup(group).catch(failing(group.claims)));
+  return (await Promise.all(requests)).flatMap((group) => group ?? []);
+}
+
+async function awaitAll(
+  client: Client,
+  wanted: { taken: readonly ClaimSnapshot[]; onFailure: OnFailure; isCutEnough: boolean },
+  work: OperationContext,
+): Promise<ClaimSnapshot[]> {
+  const ready: ClaimSnapshot[] = [];
+  for (const snapshot of wanted.taken) {
+    const { claim } = snapshot;
+    const name = { namespace: namespaceOf(claim), name: nameOf(snapshot.snapshot) };
+    const read = async () => await client.resource(volumeSnapshots).get(name);
+    const awaited = { source: `PVC ${keyOf(claim)}`, claim, isCutEnough: wanted.isCutEnough };
+    try {
+      ready.push({ ...snapshot, snapshot: await awaitReadyToUse(read, awaited, work) });
+    } catch (error) {
+      wanted.onFailure([claim], error);
+    }
+  }
+  return ready;
+}
+
+function snapshotOf(
+  claim: PersistentVolumeClaim,
+  metadata: ObjectMeta,
+  { name }: SnapshotClass = {},
+): VolumeSnapshot {
+  const source = { persistentVolumeClaimName: nameOf(claim) };
+  const spec = { source, ...(name && { volumeSnapshotClassName: name }) };
+  return { apiVersion: `${SNAPSHOT_GROUP}/v1`, kind: 'VolumeSnapshot', metadata, spec };
+}
+
+function groupSnapshotOf(
+  selector: LabelSelector,
+  metadata: ObjectMeta,
+  { name }: SnapshotClass,
+): VolumeGroupSnapshot {
+  const spec = { source: { selector }, ...(name && { volumeGroupSnapshotClassName: name }) };
+  return { apiVersion: `${GROUP_SNAPSHOT_GROUP}/v1`, kind: 'VolumeGroupSnapshot', metadata, spec };
+}
+
+/** Undefined if the cluster has no group snapshots, or this user may not create one. */
+async function createGroup(client: Client, group: VolumeGroupSnapshot) {
+  return await client
+    .resource(volumeGroupSnapshots)
+    .create(group)
+    .catch(ignoring(isNotFoundOrForbidden));
+}
+
+async function snapshotsOfGroup(
+  client: Client,
+  { group, claims }: Pick<ClaimGroup, 'claims'> & { readonly group: VolumeGroupSnapshot },
+  work: OperationContext,
+): Promise<VolumeSnapshot[]> {
+  const namespace = namespaceOf(group);
+  const read = async () =>
+    await client.resource(volumeGroupSnapshots).get({ namespace, name: nameOf(group) });
+  await awaitReadyToUse(read, { source: `group ${keyOf(group)}`, claim: claims[0]! }, work);
+  const { items } = await client.resource(volumeSnapshots).list({ namespace });
+  return items.filter(({ metadata: { ownerReferences = [] } }) =>
+    ownerReferences.some(({ uid }) => uid === uidOf(group)),
+  );
+}
+
+async function awaitReadyToUse<T extends AnySnapshot>(
+  read: () => Promise<T>,
+  {
+    source,
+    claim,
+    isCutEnough,
+  }: { source: string; claim: PersistentVolumeClaim; isCutEnough?: boolean },
+  work: OperationContext,
+): Promise<T> {
+  const { signal, timeoutMs = SNAPSHOT_MS_MAX } = work;
+  let message: string | undefined;
+  const beganMs = monotonicMs(systemClock);
+  let failedMs: number | undefined;
+  let isReported = false;
+  const look = async () => {
+    const seen = await read();
+    const { status } = seen;
+    if (status?.readyToUse || (isCutEnough && status?.creationTime)) return seen;
+    const nowMs = monotonicMs(systemClock);
+    if (status === undefined && nowMs - beganMs > NO_STATUS_MS) {
+      throw failure(source, 'no snapshot controller has handled the request');
+    }
+    message = status?.error?.message;
+    failedMs = message === undefined ? undefined : (failedMs ?? nowMs);
+    if (message === undefined || nowMs - (failedMs ?? nowMs) < FINAL_ERROR_MS) return undefined;
+    // The error of a third-party CSI driver is not final: the request is retried, and the error is
+    // cleared if a retry succeeds.
+    const isFinal = claimProvisionerOf(claim) === LOCAL_PROVISIONER || MISCONFIGURED.test(message);
+    if (isFinal || nowMs - (failedMs ?? nowMs) > timeoutOf(work)) throw failure(source, message);
+    if (!isReported) work.warn(`the snapshot of ${source} is being retried: ${message}`);
+    isReported = true;
+    return undefined;
+  };
+  return await pollUntilDefined(look, {
+    signal,
+    timeoutMs,
+    isEager: true,
+    reason: () => message,
+    what: `the snapshot of ${source} is ready`,
+  });
+}
+
+export const snapshotError = (claim: PersistentVolumeClaim, reason: string) =>
+  failure(`PVC ${keyOf(claim)}`, reason);
+
+function failure(source: string, reason: string): OrdinalError {
+  const message = `cannot take a snapshot of ${source}: ${reason}`;
+  return new OrdinalError('ORD_SNAPSHOT', message, { action: WITHOUT_SNAPSHOTS_ADVICE });
+}
+
+/** A temporary PVC with the data of a snapshot. */
+export function claimFromSnapshot(
+  { claim, snapshot }: ClaimSnapshot,
+  metadata: ObjectMeta,
+): PersistentVolumeClaim {
+  const { storageClassName, resources, volumeMode } = claim.spec ?? {};
+  // Some drivers report a restore size of 0, or only what is in use.
+  const sizes = [snapshot.status?.restoreSize ?? '0', resources?.requests?.['storage'] ?? '0'];
+  const storage = sizes.reduce((left, right) =>
+    compareQuantities(parseQuantity(left), parseQuantity(right)) >= 0 ? left : right,
+  );
+  // Ordinal's own driver mounts a snapshot without copying it. Cloud disks refuse that mode.
+  const accessMode =
+    claimProvisionerOf(claim) === LOCAL_PROVISIONER ? 'ReadOnlyMany' : 'ReadWriteOnce';
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: withOmissionAnnotation(snapshot.metadata, metadata),
+    spec: {
+      accessModes: [accessMode],
+      ...(storageClassName === undefined ? {} : { storageClassName }),
+      ...(volumeMode === undefined ? {} : { volumeMode }),
+      resources: { requests: { storage } },
+      dataSource: { apiGroup: SNAPSHOT_GROUP, kind: 'VolumeSnapshot', name: nameOf(snapshot) },
+    },
+  };
+}

@@ -1,0 +1,104 @@
+// Lists and reads the files of one snapshot on this machine, and downloads only those.
+import { posix } from 'node:path';
+import type { TarEntryType } from '../../../../core/archive/tar-entry.ts';
+import type { ExecOutcome } from '../../../../core/client/exec.ts';
+import { toByteString, isWithin } from '../../format/file-paths.ts';
+import { RAW_FILE, type ResticSnapshot } from '../../format/restic-snapshot.ts';
+import {
+  archiveVisitor,
+  rawEntry,
+  type BackupArchiveEntry,
+  type ArchiveVisitOptions,
+} from '../../format/visit-archive.ts';
+import { lineReader, messageOf, type ResticMessage } from './outcome.ts';
+import type { LocalRestic } from './repositories.ts';
+
+interface Source {
+  readonly restic: LocalRestic;
+  readonly snapshot: ResticSnapshot;
+  /** Throws unless restic has succeeded. */
+  readonly check: (outcome: ExecOutcome) => Promise<void>;
+}
+
+const TYPES: Readonly<Record<string, TarEntryType>> = {
+  file: 'file',
+  dir: 'directory',
+  symlink: 'symlink',
+  dev: 'block-device',
+  chardev: 'character-device',
+};
+
+export async function visitSnapshot(source: Source, visit: ArchiveVisitOptions): Promise<void> {
+  const { restic, snapshot, check } = source;
+  const { root, begin, needsData } = visit;
+  const dump = async (path: string, onStdout: (piece: Buffer) => void) =>
+    await check(await restic(['dump', '--no-lock', snapshot.id, path], { onStdout }));
+  const copy = async (entry: BackupArchiveEntry, path: string) => {
+    const sink = begin(entry);
+    if (sink && entry.type === 'file') await dump(path, (piece) => sink.write(piece));
+    sink?.end();
+  };
+  if (snapshot.kind === 'raw') return await copy(rawEntry(root, snapshot.bytes), `/${RAW_FILE}`);
+  const paths = outermost(visit);
+  const nodes: ResticMessage[] = [];
+  const onNode = lineReader((line) => {
+    const node = messageOf(line);
+    if (node?.['message_type'] !== 'node') return;
+    if (!needsData) begin(entryOf(node, root));
+    else if (paths.includes(String(node['path']))) nodes.push(node);
+  });
+  const isWhole = paths.includes('/');
+  if (isWhole) begin({ ...rawEntry(root), type: 'directory' });
+  if (!needsData || !isWhole) {
+    // `restic ls` reports an entry when its parent directory is listed.
+    const listed = needsData ? paths.map((path) => posix.dirname(path)) : ['--recursive', ...paths];
+    await check(await restic(['ls', '--no-lock', snapshot.id, ...listed], { onStdout: onNode }));
+  }
+  if (!needsData) return;
+  for (const node of isWhole ? [{ path: '/', type: 'dir' }] : nodes) {
+    const entry = entryOf(node, root);
+    const path = String(node['path']);
+    if (entry.type === 'directory') {
+      if (!isWhole) begin(entry);
+      const reader = archiveVisitor(visit);
+      await dump(path, (piece) => reader.write(piece));
+      reader.end();
+    } else {
+      const linkName = entry.type === 'symlink' ? await targetOfLink(source, path) : '';
+      await copy({ ...entry, linkName }, path);
+    }
+  }
+}
+
+/** The wanted paths as restic names them, without those that are within another. */
+function outermost({ root, paths }: ArchiveVisitOptions): string[] {
+  const own = [...new Set(paths.map((path) => (isWithin(root, path) ? root : path)))];
+  return own
+    .filter((path) => !own.some((other) => other !== path && isWithin(path, other)))
+    .map((path) => Buffer.from(path.slice(root.length) || '/', 'latin1').toString());
+}
+
+function entryOf(node: ResticMessage, root: string): BackupArchiveEntry {
+  const mtime = `${Date.parse(String(node['mtime'])) / 1000}`;
+  return {
+    root,
+    path: root + toByteString(String(node['path'])),
+    type: TYPES[String(node['type'])] ?? 'fifo',
+    linkName: '',
+    bytes: Number(node['size'] ?? 0),
+    attributes: { mode: Number(node['mode']) & 0o777, uid: 0, gid: 0, mtime },
+  };
+}
+
+async function targetOfLink({ restic, snapshot, check }: Source, path: string): Promise<string> {
+  const outcome = await restic([
+    'cat',
+    '--no-lock',
+    'tree',
+    `${snapshot.id}:${posix.dirname(path)}`,
+  ]);
+  await check(outcome);
+  type Tree = { nodes: { name: string; linktarget?: string }[] };
+  const { nodes } = JSON.parse(outcome.stdout.toString()) as Tree;
+  return toByteString(nodes.find(({ name }) => name === posix.basename(path))?.linktarget ?? '');
+}

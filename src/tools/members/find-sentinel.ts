@@ -1,0 +1,51 @@
+// Looks for a Sentinel that runs in pods of its own, and may promote a member of a set.
+import { podReferences } from '../../core/api/core/pod/pod-references.ts';
+import type { Pod } from '../../core/api/generated/types.ts';
+import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { configMaps, deployments, secrets, statefulSets } from '../../core/api/resources.ts';
+import type { Client } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
+import { databasesOfSet } from './plan/databases-of-set.ts';
+import { looksLikeSentinel, sentinelOf } from './plan/sentinels.ts';
+
+interface Surroundings {
+  /** The pods and the other objects in the namespace of the set. */
+  readonly pods: readonly Pod[];
+  readonly objects: readonly KubernetesObject[];
+}
+
+/** Other namespaces count as far as the user may read them. */
+export async function findSentinel(
+  client: Client,
+  set: AnySet,
+  near: Surroundings,
+): Promise<string | undefined> {
+  if (!databasesOfSet(set).some(({ protocol }) => protocol?.name === 'redis')) return undefined;
+  const beside = sentinelOf(set, near.pods, near.objects);
+  if (beside) return beside;
+  const workloads: KubernetesObject[] = [];
+  for (const kind of [statefulSets, deployments] as ResourceDefinition[]) {
+    const list = await listAll(client.resource(kind), {}).catch(ignoring(isNotFoundOrForbidden));
+    workloads.push(...(list?.items.filter(looksLikeSentinel) ?? []));
+  }
+  const configs: KubernetesObject[] = [];
+  for (const workload of workloads) {
+    const used = podReferences({ metadata: {}, spec: podWorkloadOf(workload).pod } as Pod);
+    const read = async (kind: ResourceDefinition, names: ReadonlySet<string>) => {
+      for (const name of names) {
+        const found = await client
+          .resource(kind)
+          .get({ namespace: namespaceOf(workload), name })
+          .catch(ignoring(isNotFoundOrForbidden));
+        if (found) configs.push(found);
+      }
+    };
+    await read(configMaps, used.configMaps);
+    await read(secrets, used.secrets);
+  }
+  return sentinelOf(set, workloads, configs);
+}
