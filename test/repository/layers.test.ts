@@ -49,6 +49,14 @@ test('each folder of src imports only the folders before it', () => {
   expect(violations(grouped, (file, target) => rank(target) <= rank(file))).toEqual([]);
 });
 
+test('no folder of the backup module has more than 25 source files', () => {
+  const folders = product
+    .filter(({ path }) => isIn(path, ['tools/backup']))
+    .map(({ path }) => path.slice(0, path.lastIndexOf('/')));
+  const sizeOf = (folder: string) => folders.filter((other) => other === folder).length;
+  expect([...new Set(folders)].filter((folder) => sizeOf(folder) > 25)).toEqual([]);
+});
+
 test('no module imports an entry point or a file outside src', () => {
   const inside = (file: string, target: string) =>
     isIn(file, entryModules) ||

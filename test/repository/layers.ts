@@ -22,11 +22,32 @@ const SERVER_PARTS = [
   'statefulset/controller',
   ...cluster('apiserver', 'controllers', 'faults', 'multicluster', 'net', 'node', 'storage'),
 ];
+const BELOW_BACKUP = [
+  ...WORKLOAD,
+  ...core('archive', 'volume-copy'),
+  PLANNER,
+  ...tools('catalog', 'members', 'owners', 'stops'),
+];
 const LINT_INPUT = [
   ...CLIENT,
   ...core('archive', 'shell', 'user-files'),
   ...tools('catalog', 'lint', 'owners/plan'),
 ];
+
+/** The folders of tools/backup, from the bottom. Each imports only those before it. */
+const BACKUP_FLOORS = [
+  'plan',
+  'format',
+  'storage',
+  'objects',
+  'retention',
+  'read',
+  'files',
+  'unfinished',
+  'create',
+  'restore',
+  'verify',
+].map((floor) => `tools/backup/${floor}`);
 
 /** The entry points and the command line. They may import everything, and nothing imports them. */
 export const entryModules = ['cmd', 'index', 'testing'];
@@ -77,13 +98,15 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'tools/catalog': core('base/pure', 'api'),
   'tools/owners': [...CLIENT, 'tools/catalog'],
   'tools/stops': [...WORKLOAD, 'core/volume-copy', PLANNER, 'tools/catalog'],
-  'tools/backup': [
-    ...WORKLOAD,
-    ...core('archive', 'volume-copy'),
-    PLANNER,
-    ...tools('catalog', 'owners', 'stops'),
-  ],
-  'tools/move': [...WORKLOAD, 'core/volume-copy', PLANNER, ...tools('backup', 'stops')],
+  'tools/members': [...WORKLOAD, 'tools/catalog'],
+  'tools/backup': [...BELOW_BACKUP, ...BACKUP_FLOORS],
+  ...Object.fromEntries(
+    BACKUP_FLOORS.map((floor, index) => [
+      floor,
+      [...BELOW_BACKUP, ...BACKUP_FLOORS.slice(0, index)],
+    ]),
+  ),
+  'tools/move': [...WORKLOAD, 'core/volume-copy', PLANNER, ...tools('backup', 'members', 'stops')],
   'tools/reassign': [...CLIENT, 'tools/owners'],
   'tools/lint': [...core('base', 'api'), 'cluster/apiserver', ...tools('catalog', 'owners/plan')],
   'tools/lint/render': LINT_INPUT,
@@ -151,7 +174,13 @@ const INPUT_AND_OUTPUT = [
   'core/shell',
   'cluster/host',
   'operator/scaffold',
-  ...tools('lint/render', 'lint/repository', 'lint/github', 'dashboard/host', 'backup/restic'),
+  ...tools(
+    'lint/render',
+    'lint/repository',
+    'lint/github',
+    'dashboard/host',
+    'backup/storage/restic',
+  ),
 ];
 
 export const builtInRules: readonly BuiltInRule[] = [
