@@ -6,7 +6,6 @@ import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import {
   failedVerificationOf,
-  isPartial,
   type DescribedBackup,
   isVerified,
 } from '../../tools/backup/format/backup-description.ts';
@@ -24,6 +23,7 @@ import {
   clusterOriginOf,
 } from '../../tools/backup/format/cluster-id.ts';
 import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
+import { isPartial } from '../../tools/backup/format/partial.ts';
 import { backupViewsWithScope, namespacesIn } from '../../tools/backup/format/scope-view.ts';
 import { damagedVerificationsWarning } from '../../tools/backup/format/verifications.ts';
 import type { HistoryBreak } from '../../tools/backup/format/volume-record.ts';

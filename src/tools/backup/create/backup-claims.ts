@@ -19,6 +19,7 @@ import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { podTemplateOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { excludedPaths } from '../format/exclusions.ts';
+import { missingData } from '../format/partial.ts';
 import { byNamespace, claimUsers } from '../objects/claim-users.ts';
 import { claimWorkloads } from '../objects/claim-workloads.ts';
 import { listPods } from '../objects/list-pods.ts';
@@ -63,17 +64,17 @@ export async function backUpClaims(
 ): Promise<Map<string, LeftOutItem>> {
   const { objects, output, withoutSnapshots, continuesAfterFailure } = wanted;
   const missing = new Map<string, LeftOutItem>();
-  const leaveOut = (claim: PersistentVolumeClaim, cause: Omit<LeftOutItem, 'what'>) =>
-    missing.set(keyOf(claim), { what: `data of PVC ${keyOf(claim)}`, ...cause });
+  const leaveOut = (claim: PersistentVolumeClaim, cause: keyof typeof missingData, why: string) =>
+    missing.set(keyOf(claim), missingData[cause](keyOf(claim), why));
   const onCutShort: NamespaceBackup['onCutShort'] = (claims, reason) => {
-    for (const claim of claims) leaveOut(claim, { reason, isCutShort: true });
+    for (const claim of claims) leaveOut(claim, 'skipped', reason);
   };
   const retryable = new Set<PersistentVolumeClaim>();
   const onFailure: OnFailure = (claims, error) => {
     work.signal.throwIfAborted();
     if (!continuesAfterFailure || !concernsVolume(error)) throw error;
     const action = error instanceof OrdinalError && error.action ? ` (${error.action})` : '';
-    for (const claim of claims) leaveOut(claim, { reason: errorMessage(error) + action });
+    for (const claim of claims) leaveOut(claim, 'failed', errorMessage(error) + action);
     if (!isPermanent(error)) for (const claim of claims) retryable.add(claim);
   };
   const readable: PersistentVolumeClaim[] = [];
@@ -87,9 +88,9 @@ export async function backUpClaims(
   for (const claim of objects.filter(isClaim).filter((object) => !missing.has(keyOf(object)))) {
     const phase = claim.status?.phase;
     if (isExcluded(claim)) continue;
-    if (phase === 'Lost') leaveOut(claim, { reason: 'its PersistentVolume no longer exists' });
+    if (phase === 'Lost') leaveOut(claim, 'unusable', 'its PersistentVolume no longer exists');
     else if (phase !== 'Bound') continue;
-    else if (isTerminating(claim)) leaveOut(claim, { reason: BEING_DELETED });
+    else if (isTerminating(claim)) leaveOut(claim, 'unusable', BEING_DELETED);
     else if (backupBeingWritten([], [claim]) || isUnexamined(claim))
       onFailure([claim], beingRestored(claim));
     else if (hasValidExclusions(claim, onFailure)) readable.push(claim);

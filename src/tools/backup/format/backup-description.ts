@@ -16,6 +16,7 @@ import {
   type FileChecksums,
 } from './backup-format.ts';
 import type { BackupLocation } from './backup-location.ts';
+import { isPartial } from './partial.ts';
 import { readVerifications, type Verification } from './verifications.ts';
 import { hasValidHistory } from './volume-record.ts';
 
@@ -116,15 +117,6 @@ async function describeBackup(place: BackupLocation, name: string): Promise<Desc
 /** It belongs to the copy, so it counts for no decision about the backups of the original. */
 export const isReplacedDataOfCopy = ({ info }: Pick<DescribedBackup, 'info'>) =>
   info?.previous?.isOfCopy === true;
-
-export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
-
-/**
- * The backup lacks members, because one that it had stopped did not return. It never takes the
- * place of an earlier backup.
- */
-export const isCutShort = (info: BackupInfo | undefined) =>
-  info?.leftOut?.some((item) => item.isCutShort) === true;
 
 /**
  * Returns the last failed verification. To check only one application, pass the result of

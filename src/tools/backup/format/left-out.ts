@@ -5,7 +5,6 @@ import { namespaceIn, type BackupInfo, type LeftOutItem } from './backup-format.
 
 const OF_OBJECT = /\b(PVC|StatefulSet|OrdinalSet) ([a-z0-9-]+)\/(\S+)( and its PVCs)?$/;
 const OF_NAMESPACE = /^all objects of the namespace ([a-z0-9-]+)$/;
-export const allObjectsText = (namespace: string) => `all objects of the namespace ${namespace}`;
 /**
  * `API keda.sh/v1`, `secrets`, `roles.rbac.authorization.k8s.io of shop` or `pods outside shop`.
  */

@@ -32,6 +32,7 @@ import { discoverKinds } from '../../../core/client/served-kinds.ts';
 import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
 import { overrideVariantsOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
+import { missingObjects } from '../format/partial.ts';
 import { kindsOfLatestRevision, renderedKinds } from './helm-release.ts';
 import { countCopiedText, textLengthOf } from './large-texts.ts';
 import type { SetName } from './set-name.ts';
@@ -110,11 +111,10 @@ export async function readSetNeighbours(client: Client, set: SetName): Promise<R
     if (outcome.status === 'fulfilled') return [];
     const reason = reasonOf(outcome.reason);
     if (kind.group !== roles.group)
-      return { what: `${qualifiedResource(kind)} of ${namespace}`, reason };
+      return missingObjects.kindIn(qualifiedResource(kind), namespace, reason);
     // The built-in role `edit` cannot list Roles or RoleBindings. That is reported only for a
     // set with its own ServiceAccount, because no other set needs them.
-    const what = `${kind.kind}s of the ServiceAccount ${account}`;
-    return account === undefined ? [] : { what, reason };
+    return account === undefined ? [] : missingObjects.rolesOf(kind.kind, account, reason);
   });
   const others = outcomes.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   return { objects: [...lists.flat(), ...others], leftOut, notes: [] };
@@ -166,7 +166,7 @@ export async function readNamespace(
     try {
       lists.push(await listInAnyVersion(client, versions, namespace));
     } catch (error) {
-      leftOut.push({ what: `${qualifiedResource(kind)} of ${namespace}`, reason: reasonOf(error) });
+      leftOut.push(missingObjects.kindIn(qualifiedResource(kind), namespace, reasonOf(error)));
     }
   }
   return { objects: lists.flat(), leftOut, notes };
@@ -177,7 +177,7 @@ async function keptKinds(client: Client) {
   const leftOut: LeftOutItem[] = [];
   const notes: LeftOutItem[] = [];
   for (const [version, error] of failures) {
-    const entry = { what: `API ${version}`, reason: reasonOf(error) };
+    const entry = missingObjects.api(version, reasonOf(error));
     if (!METRICS_GROUPS.test(version)) leftOut.push(entry);
     else notes.push({ ...entry, reason: `it stores no objects, and is down: ${entry.reason}` });
   }
@@ -206,10 +206,12 @@ export async function readEverything({ client, namespace }: OpenCluster): Promis
             )
           : undefined;
       lists.push(own ?? []);
-      leftOut.push({
-        what: `${qualifiedResource(kind)}${own ? ` outside ${namespace}` : ''}`,
-        reason,
-      });
+      const resource = qualifiedResource(kind);
+      leftOut.push(
+        own
+          ? missingObjects.kindOutside(resource, namespace, reason)
+          : missingObjects.kind(resource, reason),
+      );
     }
   }
   return { objects: lists.flat(), leftOut, notes };

@@ -19,6 +19,7 @@ import { revisionForNewPod } from '../../../statefulset/controller/plan/new-pod.
 import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
 import { isBelowPartition } from '../../../statefulset/controller/plan/rollout/reach.ts';
 import type { BackupInfo, LeftOutItem } from '../format/backup-format.ts';
+import { missingObjects } from '../format/partial.ts';
 import { listPods } from './list-pods.ts';
 import {
   canKeepRevisions,
@@ -58,7 +59,7 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
       if (stored.length > 0 && isUndone(set)) notes.push({ what, reason: UNDONE_NOTE });
     } catch (error) {
       if (!(error instanceof StatusError) && !isUnexpectedObjectError(error)) throw error;
-      leftOut.push({ what, reason: error.message });
+      leftOut.push(missingObjects.rollout(titleOf(set), error.message));
     }
   }
   return { objects, leftOut, notes };

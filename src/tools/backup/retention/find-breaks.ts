@@ -1,10 +1,11 @@
 // Finds the breaks that a new backup records: where its volumes do not continue those of earlier
 // backups. They are found now, and repeated in each later backup, because retention deletes the
 // backups between them. Pure.
-import { isPartial, type DescribedBackup } from '../format/backup-description.ts';
+import type { DescribedBackup } from '../format/backup-description.ts';
 import { backupScopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
 import { groupByCluster, clusterOriginOf, recordedIdentity } from '../format/cluster-id.ts';
 import { mayLackClaimData } from '../format/left-out.ts';
+import { isPartial } from '../format/partial.ts';
 import type {
   HistoryBreak,
   VolumeDataLoss,

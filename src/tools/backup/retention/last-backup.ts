@@ -3,13 +3,12 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import {
   failedVerificationOf,
-  isCutShort,
   isUsableBackup,
-  isPartial,
   type DescribedBackup,
 } from '../format/backup-description.ts';
 import { backupScopeOf, type ClusterIdentity, namespaceIn } from '../format/backup-format.ts';
 import { clusterOriginOf } from '../format/cluster-id.ts';
+import { isCutShort, isPartial } from '../format/partial.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
 import { type CommandForBackup } from './candidates.ts';
 

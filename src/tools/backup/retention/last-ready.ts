@@ -1,7 +1,8 @@
 // Which backups stay because members were not ready after a newer one, whose configuration may
 // therefore not start. Pure.
-import { isCutShort, isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
+import { isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
 import type { BackupInfo } from '../format/backup-format.ts';
+import { isCutShort } from '../format/partial.ts';
 import { backupViewsWithScope } from '../format/scope-view.ts';
 
 /**

@@ -3,7 +3,6 @@
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
 import {
   type DescribedBackup,
-  isCutShort,
   isReplacedDataOfCopy,
   isVerified,
   isUsableBackup,
@@ -18,6 +17,7 @@ import {
 } from '../format/backup-format.ts';
 import { clusterOriginOf } from '../format/cluster-id.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
+import { isCutShort } from '../format/partial.ts';
 import { scopesIn, namespacesIn, scopeText, backupViewForScope } from '../format/scope-view.ts';
 import type { HistoryBreak } from '../format/volume-record.ts';
 import { volumeLossText, releaseCommand, heldBackups, SMALLER_HOLD_TEXT } from './holds.ts';

@@ -1,13 +1,10 @@
 // Lists the choices when a location has the backups of several other clusters, because nothing in
 // it tells production from a rehearsal. Each cluster is judged as if it were alone. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import {
-  failedVerificationOf,
-  isCutShort,
-  type DescribedBackup,
-} from '../format/backup-description.ts';
+import { failedVerificationOf, type DescribedBackup } from '../format/backup-description.ts';
 import { namespaceIn, backupScopeOf } from '../format/backup-format.ts';
 import { groupByCluster, clusterOriginOf } from '../format/cluster-id.ts';
+import { isCutShort } from '../format/partial.ts';
 import { backupViewForScope, scopesIn } from '../format/scope-view.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
 import { candidateLines, restoreCommandFor } from './candidates.ts';

@@ -11,6 +11,7 @@ import { mustHaveFiles } from '../../../catalog/plan/data/persistence.ts';
 import type { DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
 import { containerStatusOf, correctionOf } from '../../../stops/plan/lost-data.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
+import { missingData } from '../../format/partial.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
 import { isSeenEmpty, databaseServersOf, type CopiedUser } from './empty-volumes.ts';
@@ -63,6 +64,5 @@ function ownClaimsOf(server: DatabaseContainer, claims: readonly PersistentVolum
   return own.length === names.size ? own : [];
 }
 
-/** left-out.ts reads the PVC from the end of `what`, in earlier versions too. */
 const itemsOf = (claims: readonly PersistentVolumeClaim[], reason: string): LeftOutItem[] =>
-  claims.map((claim) => ({ what: `the database of PVC ${keyOf(claim)}`, reason }));
+  claims.map((claim) => missingData.database(keyOf(claim), reason));

@@ -14,6 +14,7 @@ import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { namedPodTemplatesOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import type { DividedSet, LeftOutItem } from '../../format/backup-format.ts';
+import { missingObjects } from '../../format/partial.ts';
 import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';
 import { homeNamespaceOf } from '../../objects/home-namespace.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
@@ -93,9 +94,9 @@ export async function backupObjects(
     const action = (await otherKindHint(cluster.client, named)) ?? `see ${list}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
-  const movedSets = moved.map(({ set, reason, action }) => {
-    return { what: `${titleOf(set)} and its PVCs`, reason: `${reason} (${action})` };
-  });
+  const movedSets = moved.map(({ set, reason, action }) =>
+    missingObjects.set(titleOf(set), `${reason} (${action})`),
+  );
   const divided = sets.filter((set) => set.kind === 'OrdinalSet' && isDividedSet(set));
   return {
     objects,
@@ -146,7 +147,7 @@ function oversizedLeftOut(sets: readonly AnySet[], named: SetName | undefined): 
         action: 'scale it down',
       });
     const isOther = named && (isSetName(named) || named.kind === 'Deployment');
-    return isOther ? [] : { what: `${titleOf(set)} and its PVCs`, reason };
+    return isOther ? [] : missingObjects.set(titleOf(set), reason);
   });
 }
 

@@ -3,7 +3,7 @@ import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
-import { allObjectsText } from '../../format/left-out.ts';
+import { missingObjects } from '../../format/partial.ts';
 import { byNamespace, claimUsers } from '../../objects/claim-users.ts';
 import { coveredScopes } from '../../objects/named-objects.ts';
 import { volumeRecords } from '../../objects/volume-records.ts';
@@ -48,10 +48,9 @@ export async function withoutUnstorableNamespaces<T extends Selected>(
     reasons.set(largest.namespace, reason);
     bytes = await storedBytesOf(kept());
   }
-  const items = [...reasons].map(([namespace, reason]) => ({
-    what: allObjectsText(namespace),
-    reason,
-  }));
+  const items = [...reasons].map(([namespace, reason]) =>
+    missingObjects.namespace(namespace, reason),
+  );
   return { ...read, objects: kept(), leftOut: [...read.leftOut, ...items] };
 }
 

@@ -16,6 +16,7 @@ import { runningUserOf } from '../../../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import { HelperLost } from '../../../../core/volume-copy/start-again.ts';
 import { lookForAnyFile } from '../../../stops/find-any-file.ts';
+import { missingData } from '../../format/partial.ts';
 import { mountRequestsOf, podsUsing, type ClaimUser } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
@@ -202,10 +203,7 @@ export async function copyWhileInUse(
       await output.volumes.write(helper, { claims }, work);
       if (!(await hasChanged?.())) return;
       for (const key of claims.map(keyOf))
-        output.leftOut.set(key, {
-          what: `a consistent copy of PVC ${key}`,
-          reason: KEEPS_CHANGING,
-        });
+        output.leftOut.set(key, missingData.consistency(key, KEEPS_CHANGING));
     });
   });
 }

@@ -13,12 +13,7 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { VERSION } from '../../../../core/base/version.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import {
-  isCutShort,
-  isPartial,
-  readDescription,
-  type DescribedBackup,
-} from '../../format/backup-description.ts';
+import { readDescription, type DescribedBackup } from '../../format/backup-description.ts';
 import {
   backupScopeOf,
   bytesMaxOf,
@@ -54,6 +49,7 @@ import {
 } from '../../format/encryption.ts';
 import { fieldOwners } from '../../format/field-owners.ts';
 import { futureWarnings } from '../../format/future-backups.ts';
+import { isCutShort, isPartial } from '../../format/partial.ts';
 import type { WriteTotals } from '../../format/volume-data.ts';
 import type { PreviousBackup } from '../../format/volume-index.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';

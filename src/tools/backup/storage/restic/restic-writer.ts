@@ -23,6 +23,7 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { RESTIC_FORMAT, sha256, namespaceIn } from '../../format/backup-format.ts';
 import { excludedPaths } from '../../format/exclusions.ts';
+import { missingData } from '../../format/partial.ts';
 import {
   isSnapshot,
   namespaceOfSnapshot,
@@ -269,7 +270,7 @@ export class ResticWriter implements VolumeWriter {
     this.#written.set(claim, snapshot);
     written.bytes += bytes;
     measures.set(claim, { storedBytes: bytes, compression: 'restic', ...contents });
-    if (unread) leftOut.set(claim, { what: `some files of PVC ${claim}`, reason: unread });
+    if (unread) leftOut.set(claim, missingData.someFiles(claim, unread));
   }
 
   async #pass(

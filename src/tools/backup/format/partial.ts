@@ -1,0 +1,67 @@
+// When a backup is partial: it is if it has any of the entries below, and for no other reason.
+// Excluded namespaces, PVCs and paths, unbound PVCs, and notes or warnings do not make it partial.
+// A failure of the location, a lost connection or an expired login ends the backup instead.
+// left-out.ts reads the texts of `what`, also those of earlier versions, so they cannot change.
+import type { BackupInfo, LeftOutItem } from './backup-format.ts';
+
+export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
+
+/**
+ * The backup lacks members, because one that it had stopped did not return. It never takes the
+ * place of an earlier backup.
+ */
+export const isCutShort = (info: BackupInfo | undefined) =>
+  info?.leftOut?.some((item) => item.isCutShort) === true;
+
+const entry = (what: string, reason: string): LeftOutItem => ({ what, reason });
+
+export const missingObjects = {
+  /** The discovery of an API has failed. An API of metrics stores nothing, and gets only a note. */
+  api: (version: string, reason: string) => entry(`API ${version}`, reason),
+  /** The API server has refused to list a kind, in the cluster or in one namespace. */
+  kind: (resource: string, reason: string) => entry(resource, reason),
+  kindIn: (resource: string, namespace: string, reason: string) =>
+    entry(`${resource} of ${namespace}`, reason),
+  /** The user may list the kind only in the user's own namespace. */
+  kindOutside: (resource: string, namespace: string, reason: string) =>
+    entry(`${resource} outside ${namespace}`, reason),
+  /** Roles or RoleBindings cannot be listed, and the set has a ServiceAccount of its own. */
+  rolesOf: (kind: string, account: string, reason: string) =>
+    entry(`${kind}s of the ServiceAccount ${account}`, reason),
+  /** The pods or revisions of a set that is being updated cannot be read. */
+  rollout: (title: string, reason: string) => entry(`rollout of ${title}`, reason),
+  /** The set has too many replicas, or is being or has been moved. Its own backup fails instead. */
+  set: (title: string, reason: string) => entry(`${title} and its PVCs`, reason),
+  /**
+   * In the backup of a cluster, the objects of a namespace are malformed, or are too large together
+   * with the others. Any other backup fails instead.
+   */
+  namespace: (name: string, reason: string) =>
+    entry(`all objects of the namespace ${name}`, reason),
+};
+
+export const missingData = {
+  /** The PVC has lost its volume, or is being deleted. */
+  unusable: (claim: string, reason: string) => entry(`data of PVC ${claim}`, reason),
+  /**
+   * The copy has failed: a snapshot, a helper pod, a hook or a stop has failed, the PVC was
+   * replaced or is being restored, or its exclusions are invalid. Only the backup of a namespace or
+   * a cluster continues after that. Any other backup fails instead.
+   */
+  failed: (claim: string, reason: string) => entry(`data of PVC ${claim}`, reason),
+  /** A member that the backup had stopped did not return, so it has stopped no further one. */
+  skipped: (claim: string, reason: string): LeftOutItem => ({
+    ...entry(`data of PVC ${claim}`, reason),
+    isCutShort: true,
+  }),
+  /** The files changed while they were copied under a running pod. The copy is stored. */
+  consistency: (claim: string, reason: string) =>
+    entry(`a consistent copy of PVC ${claim}`, reason),
+  /** restic could not read all files. The others are stored. */
+  someFiles: (claim: string, reason: string) => entry(`some files of PVC ${claim}`, reason),
+  /**
+   * A running database that always writes files was seen to have none on its PVC, and its workload
+   * does not accept that by its annotation. The volume is stored. A guess only warns.
+   */
+  database: (claim: string, reason: string) => entry(`the database of PVC ${claim}`, reason),
+};
