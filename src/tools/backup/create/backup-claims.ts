@@ -30,10 +30,11 @@ import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './snapshots/backup-snapshots.ts';
 import { snapshotClasses } from './snapshots/snapshot-classes.ts';
 import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots/snapshots.ts';
-import { CannotRestart } from './stopped/ask-to-stop.ts';
-import { backUpWithoutSnapshots, REPAIR_MEMBER_ADVICE } from './stopped/backup-stopped.ts';
+import { backUpWithoutSnapshots } from './stopped/backup-stopped.ts';
 import { copyWhileInUse } from './stopped/copy-directly.ts';
 import { claimsOfSameApplications } from './stopped/plan-copies.ts';
+import { CannotRestart, REPAIR_MEMBER_ADVICE } from './stopped/stop-errors.ts';
+import { claimsWithDowntime, type DowntimeOptions } from './stopped/when-to-stop.ts';
 import { discardVolumes } from './writing/write-volumes.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
@@ -47,14 +48,13 @@ const VOLUME_ERRORS = [
   'ORD_RESTIC',
 ];
 
-export interface ClaimsBackup extends Pick<
-  NamespaceBackup,
-  'objects' | 'output' | 'mayOmit' | 'hooks' | 'databases' | 'continuesAfterFailure' | 'outages'
-> {
-  readonly withoutSnapshots: boolean;
-  /** Stop the pods whose volumes cannot have snapshots. */
-  readonly allowDowntime: boolean;
-}
+export interface ClaimsBackup
+  extends
+    Pick<
+      NamespaceBackup,
+      'objects' | 'output' | 'mayOmit' | 'hooks' | 'databases' | 'continuesAfterFailure' | 'outages'
+    >,
+    DowntimeOptions {}
 
 /** Returns an item for each PVC, by `namespace/name`, whose data is not in the backup. */
 export async function backUpClaims(
@@ -98,8 +98,7 @@ export async function backUpClaims(
   // Starts the idle work now, so that it does not lengthen the time for which a member is stopped.
   if (withoutSnapshots) output.idleWork?.start();
   const copy = async (claims: readonly PersistentVolumeClaim[]) => {
-    const backUp = withoutSnapshots ? backUpWithoutSnapshots : backUpRunning;
-    await backUp(cluster, { ...wanted, claims, onFailure, onCutShort }, work).catch(
+    await backUpNamespace(cluster, { ...wanted, claims, onFailure, onCutShort }, work).catch(
       async (error: unknown) => {
         onFailure(claims, error);
         await discardVolumes(output, claims);
@@ -218,19 +217,18 @@ const concernsVolume = (error: unknown) =>
  * directly. That is never done under a running member: a database would not recover from such a
  * copy.
  */
-async function backUpRunning(
+async function backUpNamespace(
   cluster: OpenCluster,
-  namespace: NamespaceBackup & Pick<ClaimsBackup, 'allowDowntime'>,
+  namespace: NamespaceBackup & DowntimeOptions,
   work: OperationContext,
 ) {
   const { claims, objects, output, onFailure, hooks, databases } = namespace;
   const classes = snapshotClasses(cluster.client);
   const fromSnapshots: PersistentVolumeClaim[] = [];
   const direct: PersistentVolumeClaim[] = [];
-  const without: PersistentVolumeClaim[] = [];
-  for (const claim of namespace.allowDowntime ? claims : [])
-    if (typeof (await classes.ofClaim(claim)) === 'string') without.push(claim);
-  const stopped = claimsOfSameApplications(without, claimUsers(claims, { objects, pods: [] }));
+  const lacksSnapshots = async (claim: PersistentVolumeClaim) =>
+    typeof (await classes.ofClaim(claim)) === 'string';
+  const stopped = await claimsWithDowntime(namespace, lacksSnapshots);
   if (stopped.length > 0)
     await backUpWithoutSnapshots(cluster, { ...namespace, claims: stopped }, work);
   for (const claim of claims.filter((pvc) => !stopped.includes(pvc))) {

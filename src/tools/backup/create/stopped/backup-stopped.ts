@@ -1,29 +1,13 @@
 // `backup --without-snapshots`: copies the volumes of one member at a time while it is stopped.
 // The leader comes last, so that all copies are from the time before another member takes over.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { namespaceOf } from '../../../../core/api/meta/object.ts';
-import { sleep, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { claimUsers, type ClaimUser } from '../../objects/claim-users.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import type { NamespaceBackup } from '../snapshots/backup-snapshots.ts';
 import { discardVolumes } from '../writing/write-volumes.ts';
-import {
-  obstacleToStop,
-  CannotRestart,
-  wouldLoseDatabase,
-  refuseUnstoppable,
-} from './ask-to-stop.ts';
-import {
-  preCopyWhileRunning,
-  copyDeployment,
-  copyWhileInUse,
-  copyStopped,
-  copyIfUnchanged,
-} from './copy-directly.ts';
+import { currentUsers } from './current-users.ts';
 import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
 import {
   groupByApplication,
@@ -32,19 +16,14 @@ import {
   type BackedUpApplication,
   type SetMember,
 } from './plan-copies.ts';
-import { stoppableDeployments } from './stop-deployment.ts';
-import { stoppableMember, awaitOtherMembers, obstacleInOtherClusters } from './stop-member.ts';
+import { CannotRestart, MemberLeftOut } from './stop-errors.ts';
+import { refuseUnstoppable, copyMember, copyOtherWorkload } from './when-to-stop.ts';
 
 /**
  * How often the copy is attempted if the leader keeps changing. The limit is low, because each
  * attempt stops the members again.
  */
 const ATTEMPTS_MAX = 2;
-/**
- * The advice when an unready member prevents a copy. Errors with this advice are not retried,
- * because that would only stop the other members again.
- */
-export const REPAIR_MEMBER_ADVICE = 'run `ordinal why` for the unready member, or use snapshots';
 /**
  * If an unready member fails with one of these errors, for example because its node is lost, the
  * other members can still be copied.
@@ -56,7 +35,7 @@ export async function backUpWithoutSnapshots(
   backup: NamespaceBackup,
   work: OperationContext,
 ): Promise<void> {
-  const { claims, objects, output, onFailure, hooks, databases, outages } = backup;
+  const { claims, output, onFailure } = backup;
   const users = await currentUsers(cluster, backup, claims);
   const claimsOf = ({ members }: BackedUpApplication) => members.flatMap((member) => member.claims);
   const stoppable = groupByApplication(users).filter((application) => {
@@ -76,24 +55,9 @@ export async function backUpWithoutSnapshots(
   // After a failure with one member, no other member of that application is stopped.
   for (const application of stoppable)
     await orFail(claimsOf(application), copyApplication(cluster, { application, backup }, work));
-  const copyOther = async (user: ClaimUser) => {
-    const deployment = await stoppableDeployments(cluster, { ...user, objects }, work);
-    const copying = { ...user, output, hooks, databases, outages };
-    if (deployment) await copyDeployment(cluster, { ...copying, stoppable: deployment }, work);
-    else await copyWhileInUse(cluster, copying, work);
-  };
   const rest = users.filter(({ set }) => !set).flatMap((user) => user.claims);
   for (const user of await currentUsers(cluster, backup, rest))
-    await orFail(user.claims, copyOther(user));
-}
-
-async function currentUsers(
-  { client }: OpenCluster,
-  { objects }: NamespaceBackup,
-  claims: readonly PersistentVolumeClaim[],
-): Promise<ClaimUser[]> {
-  if (claims.length === 0) return [];
-  return claimUsers(claims, { objects, pods: await listPods(client, namespaceOf(claims[0]!)) });
+    await orFail(user.claims, copyOtherWorkload(cluster, { user, backup }, work));
 }
 
 interface ApplicationBackup {
@@ -140,13 +104,6 @@ async function copyApplication(
 
 type MembersBackup = ApplicationBackup & { readonly leadership: Leadership };
 
-/** Thrown when a member's volumes cannot be copied, because another member is not ready. */
-class MemberLeftOut extends OrdinalError {
-  constructor(message: string) {
-    super('ORD_BACKUP_STOP', message, { action: REPAIR_MEMBER_ADVICE });
-  }
-}
-
 async function copyMembers(
   cluster: OpenCluster,
   wanted: MembersBackup,
@@ -184,57 +141,4 @@ async function copyMembers(
     backup.onFailure(claims, error);
     await discardVolumes(backup.output, claims);
   }
-}
-
-async function copyMember(
-  cluster: OpenCluster,
-  {
-    user: { set, claims, member },
-    backup,
-    leadership,
-  }: MembersBackup & { readonly user: SetMember },
-  work: OperationContext,
-): Promise<void> {
-  const { output, hooks, databases, outages } = backup;
-  // Reads the member again, because its pod may have moved while the other members were copied.
-  const current = async () => {
-    const users = await currentUsers(cluster, backup, claims);
-    const now = users.find((user) => user.member.name === member.name)!;
-    return { ...now, claims, set, output, hooks, databases, outages, leadership };
-  };
-  const first = await current();
-  if (first.member.pod && (await wouldLoseDatabase(first.member.pod, databases)))
-    return await copyWhileInUse(cluster, first, work);
-  const stranding =
-    (await obstacleInOtherClusters(cluster, first)) ?? (await obstacleToStop(cluster, first, work));
-  const unready = stranding ? [] : await awaitOtherMembers(cluster, await current(), work);
-  if (stranding || unready.length > 0) {
-    const obstacle =
-      stranding?.message ?? `${member.name} cannot be stopped until ${unready.join(', ')} is ready`;
-    if (await copyIfUnchanged(cluster, await current(), work))
-      return work.warn(
-        `${obstacle}, so it was copied while it ran; none of its files changed meanwhile`,
-      );
-    if (stranding) throw new CannotRestart(stranding);
-    // A larger backup skips this member. The backup of a single set would be useless without the
-    // member, so that backup keeps waiting.
-    if (backup.continuesAfterFailure)
-      throw new MemberLeftOut(`${obstacle}, and its volumes cannot be copied while it writes`);
-  }
-  if (output.volumes.copyAhead) await preCopyWhileRunning(cluster, await current(), work);
-  const leads = leadership.leaders.includes(member.name);
-  // Before the leader stops, the follower that has just restarted gets `minReadySeconds` to settle,
-  // because it may have to take over.
-  if (leads) await sleep(systemClock, (set.spec?.minReadySeconds ?? 0) * 1000, work.signal);
-  work.signal.throwIfAborted();
-  await leadership.isUnchanged();
-  const copying = await current();
-  // The copy in advance may have taken hours.
-  const late = await obstacleToStop(cluster, copying, work);
-  if (late) throw new CannotRestart(late);
-  await copyStopped(
-    cluster,
-    { ...copying, stoppable: stoppableMember(cluster, copying, work) },
-    work,
-  );
 }

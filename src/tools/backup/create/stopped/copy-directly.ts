@@ -15,7 +15,6 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { runningUserOf } from '../../../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import { HelperLost } from '../../../../core/volume-copy/start-again.ts';
-import { lookForAnyFile } from '../../../stops/find-any-file.ts';
 import { missingData } from '../../format/partial.ts';
 import { mountRequestsOf, podsUsing, type ClaimUser } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
@@ -24,20 +23,21 @@ import { withHooks } from '../hooks/backup-hooks.ts';
 import type { NamespaceBackup } from '../snapshots/backup-snapshots.ts';
 import { checkExclusions } from '../writing/excluded-data.ts';
 import { discardVolumes } from '../writing/write-volumes.ts';
-import {
-  CannotRestart,
-  obstacleToStop,
-  refuseLossOfData,
-  wouldLoseDatabase,
-} from './ask-to-stop.ts';
 import { awaitReturnOrReport, MemberDown } from './member-down.ts';
 import type { StoppableWorkload } from './stop-member.ts';
 import { watchFileChanges } from './watch-changes.ts';
 
 export type DirectCopy = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks' | 'databases'>;
 
-interface StoppingCopy extends DirectCopy, Pick<NamespaceBackup, 'outages'> {
+export interface StoppingCopy extends DirectCopy, Pick<NamespaceBackup, 'outages'> {
   readonly stoppable: StoppableWorkload;
+}
+
+/** What can still prevent a stop once the helper pod runs. */
+export interface LastChecks {
+  /** True if it has copied the volumes. It is not asked if they cannot be mounted twice. */
+  readonly copyWithoutStop: (helper: Shell) => Promise<boolean>;
+  readonly refuseStop: (pod: Pod) => Promise<void>;
 }
 
 function readerOf(cluster: OpenCluster, { member, claims, output }: DirectCopy): HelperRequest {
@@ -74,7 +74,7 @@ export async function preCopyWhileRunning(
 /** Keeps the copy even if the pods do not return, which it records in `outages`. */
 export async function copyStopped(
   cluster: OpenCluster,
-  copying: StoppingCopy,
+  copying: StoppingCopy & LastChecks,
   work: OperationContext,
 ): Promise<void> {
   const { stoppable, claims, hooks } = copying;
@@ -106,13 +106,13 @@ export async function copyStopped(
 
 async function stopAndCopy(
   cluster: OpenCluster,
-  copying: StoppingCopy & { readonly onStop: () => void },
+  copying: StoppingCopy & LastChecks & { readonly onStop: () => void },
   work: OperationContext,
 ): Promise<void> {
   const { stoppable, claims, output, databases } = copying;
   const reader = readerOf(cluster, copying);
   const stop = async () => {
-    for (const pod of stoppable.pods) await refuseLossOfData(cluster, pod, databases);
+    for (const pod of stoppable.pods) await copying.refuseStop(pod);
     await stoppable.stop(copying.onStop);
     return !(await warnOfWriters(cluster, copying, work));
   };
@@ -139,7 +139,7 @@ async function stopAndCopy(
     };
     await withHelper(cluster, { request: blocker, work }, async (helper) => {
       await output.volumes.check(helper, claims, work);
-      if (!isExclusive && (await copyIfEmpty(helper, copying, work))) return;
+      if (!isExclusive && (await copying.copyWithoutStop(helper))) return;
       databases.onCopy(copying, 'stopped');
       await (isExclusive ? stopAndMount() : stopAndWrite(helper));
       await stoppable.checkStillStopped();
@@ -149,37 +149,6 @@ async function stopAndCopy(
   };
   if (!(await trySecondMount(claims, () => copy({ isExclusive: false }))))
     await copy({ isExclusive: true });
-}
-
-/**
- * Copies volumes without a file while their pods run, because a stop would gain nothing, and would
- * erase data that is elsewhere. Returns false, and stores nothing, unless they stay empty.
- */
-async function copyIfEmpty(
-  helper: Shell,
-  copying: StoppingCopy,
-  work: OperationContext,
-): Promise<boolean> {
-  const { stoppable, claims, output, databases } = copying;
-  const isEmpty = async () => (await lookForAnyFile(helper, claims, work)) === 'absent';
-  if (stoppable.pods.length === 0 || !(await isEmpty())) return false;
-  for (const pod of stoppable.pods) if (await databases.mayWriteOnStop(copying, pod)) return false;
-  try {
-    await output.volumes.write(helper, { claims }, work);
-  } catch (error) {
-    // tar fails if a new file changes while it is being read.
-    const mayBeChange = error instanceof OrdinalError && error.code === 'ORD_VOLUME_DATA';
-    if (!mayBeChange || (await isEmpty())) throw error;
-    await discardVolumes(output, claims);
-    return false;
-  }
-  if (!(await isEmpty())) {
-    await discardVolumes(output, claims);
-    return false;
-  }
-  await checkExclusions(helper, copying, work);
-  databases.onCopy(copying, 'empty');
-  return true;
 }
 
 /**
@@ -210,26 +179,6 @@ export async function copyWhileInUse(
 
 const KEEPS_CHANGING =
   'its files changed while they were copied (use snapshots, or exclude those files; --allow-downtime stops its writers only if all of them are Deployments without a nodeName)';
-
-/**
- * Copies the volumes of Deployments. Their pods are stopped only if files change during an attempt
- * to copy them while they run.
- */
-export async function copyDeployment(
-  cluster: OpenCluster,
-  copying: StoppingCopy,
-  work: OperationContext,
-): Promise<void> {
-  for (const pod of copying.stoppable.pods) {
-    if (await wouldLoseDatabase(pod, copying.databases))
-      return await copyWhileInUse(cluster, copying, work);
-  }
-  if (await copyIfUnchanged(cluster, copying, work))
-    return void (await warnOfWriters(cluster, copying, work));
-  const obstacle = await obstacleToStop(cluster, copying, work);
-  if (obstacle) throw new CannotRestart(obstacle);
-  await copyStopped(cluster, copying, work);
-}
 
 /** Copies the volumes of running pods. Returns false, and stores nothing, if a file has changed. */
 export async function copyIfUnchanged(
@@ -265,7 +214,7 @@ export async function copyIfUnchanged(
 }
 
 /** Returns true if a pod uses one of the PVCs. */
-async function warnOfWriters(
+export async function warnOfWriters(
   { client }: OpenCluster,
   { claims }: ClaimUser,
   { warn }: OperationContext,
