@@ -96,7 +96,7 @@ export { connectToPod, type PodPort } from './core/client/connect-to-pod.ts';
 export { openClusterAsController as openCluster } from './cluster/host/connection/open-cluster.ts';
 export type { ClusterOptions, OpenCluster } from './core/client/open-cluster.ts';
 export { backup, restore } from './tools/backup/from-programs.ts';
-export type { BackupOptions, BackupResult } from './tools/backup/create/backup.ts';
+export type { BackupOptions, BackupResult } from './tools/backup/create/backup-options.ts';
 export type { RestoreOptions } from './tools/backup/restore/restore-options.ts';
 export type { RestoreResult } from './tools/backup/restore/restore-result.ts';
 export { createClient } from './core/client/create-client.ts';

@@ -1,7 +1,7 @@
 // Backup and restore for programs. They are loaded on first use, which most programs never reach.
 import { keepAlive, systemClock } from '../../core/base/clock.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import type { BackupOptions, BackupResult } from './create/backup.ts';
+import type { BackupOptions, BackupResult } from './create/backup-options.ts';
 import type { RestoreOptions } from './restore/restore-options.ts';
 import type { RestoreResult } from './restore/restore-result.ts';
 

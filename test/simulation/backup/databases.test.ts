@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { statusError } from '../../../src/core/api/meta/status-error.ts';
-import {
-  backup,
-  type BackupOptions,
-  type BackupResult,
-} from '../../../src/tools/backup/create/backup.ts';
+import type {
+  BackupOptions,
+  BackupResult,
+} from '../../../src/tools/backup/create/backup-options.ts';
+import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { isUsableBackup } from '../../../src/tools/backup/format/backup-description.ts';
 import { namespaceScope } from '../../../src/tools/backup/format/backup-format.ts';
 import { backupViewForScope } from '../../../src/tools/backup/format/scope-view.ts';

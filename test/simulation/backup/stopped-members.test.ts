@@ -3,11 +3,11 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
-import {
-  backup,
-  type BackupOptions,
-  type BackupResult,
-} from '../../../src/tools/backup/create/backup.ts';
+import type {
+  BackupOptions,
+  BackupResult,
+} from '../../../src/tools/backup/create/backup-options.ts';
+import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { openLocation } from '../../../src/tools/backup/storage/open-location.ts';
 import {
   addressOf,

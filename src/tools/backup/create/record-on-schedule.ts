@@ -3,7 +3,7 @@ import { cronJobs } from '../../../core/api/other-resources.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { timeOfName } from '../format/backup-format.ts';
 import { STORED_CLAIMS, withStoredClaims } from '../plan/stored-claims.ts';
-import type { BackupResult } from './backup.ts';
+import type { BackupResult } from './backup-options.ts';
 
 export async function recordStoredClaimsOnCronJob(
   { client, namespace }: OpenCluster,
