@@ -123,7 +123,7 @@ test('each page is linked from the index of the manual, or from that for contrib
   const index = readFileSync(at('docs/README.md'), 'utf8');
   const contributing = readFileSync(at('docs/contributing/README.md'), 'utf8');
   const isLinked = (path: string) =>
-    /^docs\/(contributing|semantics\/proofs)/.test(path)
+    path.startsWith('docs/contributing/')
       ? contributing.includes(`(${posix.relative('docs/contributing', path)})`)
       : index.includes(`(${path.slice('docs/'.length)})`);
   const pages = documents.filter((path) =>

@@ -1,11 +1,11 @@
 // The rules of docs/semantics and the tests that prove them, held together by rule ids in titles.
-// The index of proofs is written by `npm run proofs`, which is this test with leave to write.
-import { readFileSync } from 'node:fs';
+// `npm run proofs` runs this file, which then also writes an index of the proofs that Git ignores.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { at, projectFiles, sourceFiles } from '../support/source-files.ts';
 
 const FOLDER = 'docs/semantics/';
-const INDEX = `${FOLDER}proofs.md`;
+const INDEX = 'proofs.md';
 
 interface Rule {
   /** `SS-332`. */
@@ -62,7 +62,7 @@ function expand(text: string, known: readonly string[]): string[] {
 }
 
 const documents = projectFiles()
-  .filter((path) => path.startsWith(FOLDER) && path.endsWith('.md') && path !== INDEX)
+  .filter((path) => path.startsWith(FOLDER) && path.endsWith('.md'))
   .map(readRules);
 const prefixes = documents.map(({ prefix }) => prefix);
 const known = documents.flatMap(({ rules }) => rules.map(({ id }) => id));
@@ -87,15 +87,11 @@ describe.each(documents)('$path', ({ prefix, rules }) => {
   });
 });
 
-test('the index of the tests that cover each rule is up to date (fix: npm run proofs)', async () => {
-  await expect(indexText()).toMatchFileSnapshot(at(INDEX));
-});
-
 function indexText(): string {
   const parts = documents.map(({ path, rules }) => {
     const name = path.slice(FOLDER.length);
     const lines = rules.map(({ id }) => `- ${id}: ${linksOf(id)}`);
-    return [`## [${name}](${name})`, '', ...lines].join('\n');
+    return [`## [${name}](${path})`, '', ...lines].join('\n');
   });
   return `# Rules and the tests that prove them\n\n${INTRODUCTION}\n\n${parts.join('\n\n')}\n`;
 }
@@ -107,10 +103,12 @@ const INTRODUCTION =
 function linksOf(id: string): string {
   const links = Array.from(proofs.get(id) ?? [], (path) => {
     const name = path.replace(/^(src|test)\//, '').replace(/\.test\.ts$/, '');
-    return `[${name}](../../${path})`;
+    return `[${name}](${path})`;
   });
   return links.length > 0 ? links.join(', ') : 'open';
 }
+
+if (process.env['npm_lifecycle_event'] === 'proofs') writeFileSync(at(INDEX), indexText());
 
 test('titles cite only rules that are written down', () => {
   const unknown = citations.flatMap(({ path, text }) =>
