@@ -8,9 +8,10 @@ import { deployments, replicaSets, statefulSets } from '../../core/api/resources
 import type { Client } from '../../core/client/client.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { confirmFindings } from '../stops/confirm-findings.ts';
+import { stateOf } from '../stops/plan/finding-states.ts';
 import { DATA_NOT_ON_PVC_TAG, stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
-import { readDatabasePods, reviewStops } from '../stops/review-stops.ts';
+import { readDatabasePods } from '../stops/review-stops.ts';
 import type { SetChangeForecast } from './forecast-set-change.ts';
 
 interface Change {
@@ -29,7 +30,7 @@ export async function withLostDatabases<T extends Effects>(
   const { stoppedPods, notes = [], losses = [], warnings = [] } = effects;
   if (!live || !(stoppedPods ? stoppedPods.length > 0 : changes.some(mayStopPods))) return effects;
   const stopped = await readStoppedPods(client, live, stoppedPods);
-  const lost = (await reviewStops(client, stopped)).losses.map(asWarning);
+  const lost = stopLossesOf(await readDataOutside(client, stopped), 'edit').losses.map(asWarning);
   if (lost.length === 0) return effects;
   return {
     ...effects,
@@ -68,8 +69,8 @@ export async function withExaminedDatabases<
     live ? await readStoppedPods(client, live, names) : [],
   );
   if (found.length === 0) return { forecast, isCleared: false };
-  const remaining = await confirmFindings(cluster, found);
-  const lost = stopLossesOf(remaining).losses.map(asWarning);
+  const examined = await confirmFindings(cluster, found);
+  const lost = stopLossesOf(examined, 'edit').losses.map(asWarning);
   const corrected = (texts: readonly string[] = []) =>
     texts.some(isLostDatabase)
       ? [...texts.filter((text) => !isLostDatabase(text)), ...lost]
@@ -81,7 +82,7 @@ export async function withExaminedDatabases<
       losses: corrected(forecast.losses),
       warnings: corrected(forecast.warnings),
     },
-    isCleared: remaining.length === 0,
+    isCleared: examined.every((finding) => stateOf(finding) === 'overruled'),
   };
 }
 

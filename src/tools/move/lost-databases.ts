@@ -3,8 +3,9 @@ import { isControlledBy } from '../../core/api/meta/object.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
 import { ordinalOf } from '../../statefulset/controller/plan/identity.ts';
-import { stopLossesOf, type PodWithDataOutside } from '../stops/plan/stop-losses.ts';
-import { reasonsAgainstStop } from '../stops/plan/stop-reasons.ts';
+import { actionsOn, type PodWithDataOutside } from '../stops/plan/finding-states.ts';
+import { hasFilesToLose, lossOnStop } from '../stops/plan/lost-data.ts';
+import { stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
 import type { SideView } from './plan/view.ts';
 import type { PodOperations } from './pod-operations.ts';
@@ -19,18 +20,19 @@ export async function refuseLostDatabases(
   { set, pods, claims }: SideView,
   operations?: Pick<PodOperations, 'hasOwnFiles'>,
 ): Promise<readonly string[]> {
-  const guessed: PodWithDataOutside[] = [];
+  const examined: PodWithDataOutside[] = [];
   const members = pods.filter((pod) => isControlledBy(pod, set));
   for (const found of await readDataOutside(site.client, members)) {
-    const [reason] = reasonsAgainstStop(found, ['data-not-on-pvc']);
-    const member = memberOf(set, ordinalOf(found.pod), found.pod);
-    if (!reason || (await operations?.hasOwnFiles(site, { ...found, member, claims }))) continue;
-    if (reason.isGuess) {
-      guessed.push(found);
-      continue;
-    }
+    const { pod, outside } = found;
+    if (!hasFilesToLose(pod, outside)) continue;
+    const member = memberOf(set, ordinalOf(pod), pod);
+    const isOnPvc = await operations?.hasOwnFiles(site, { ...found, member, claims });
+    const finding: PodWithDataOutside = isOnPvc ? { ...found, look: 'found' } : found;
+    examined.push(finding);
+    if (actionsOn(finding).move !== 'refuse') continue;
+    const { message, action } = lossOnStop(pod, outside);
     const unseen = operations ? '' : '; a dry run does not look for its files on the PVC';
-    throw new OrdinalError('ORD_MOVE_REFUSED', reason.message, { action: reason.action + unseen });
+    throw new OrdinalError('ORD_MOVE_REFUSED', message, { action: action + unseen });
   }
-  return stopLossesOf(guessed).warnings;
+  return stopLossesOf(examined, 'move').warnings;
 }

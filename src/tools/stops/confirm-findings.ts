@@ -10,14 +10,14 @@ import {
   type OperationContext,
 } from '../../core/volume-copy/operation-context.ts';
 import { lookForOwnFiles } from './find-own-files.ts';
-import type { PodWithDataOutside } from './plan/stop-losses.ts';
+import type { PodWithDataOutside } from './plan/finding-states.ts';
 
 /** Somebody waits for the question, so a helper pod gets about the time to pull its image. */
 const LOOK_MS_MAX = 90_000;
 
 /**
- * Drops each finding whose server has its files on a PVC after all, and marks those that the look
- * confirms. It creates at most one helper pod for each pod, and none without a finding.
+ * Adds the result of the look to each finding. It creates at most one helper pod for each pod, and
+ * none without a finding.
  */
 export async function confirmFindings(
   cluster: OpenCluster,
@@ -26,19 +26,16 @@ export async function confirmFindings(
 ): Promise<PodWithDataOutside[]> {
   const context = operationContextOf(given);
   const work = { ...context, timeoutMs: Math.min(timeoutOf(context), LOOK_MS_MAX) };
-  const remaining: PodWithDataOutside[] = [];
+  const examined: PodWithDataOutside[] = [];
   for (const pod of new Set(found.map((finding) => finding.pod))) {
     const own = found.filter((finding) => finding.pod === pod);
     const member = { name: nameOf(pod), template: { spec: pod.spec }, pod };
     const claims = await readBoundClaims(cluster, pod);
     const findings = own.map(({ outside }) => outside);
     const results = await lookForOwnFiles(cluster, { pod, member, claims, findings }, work);
-    for (const finding of own) {
-      const result = results.get(finding.outside);
-      if (result !== 'found') remaining.push({ ...finding, isConfirmed: result === 'absent' });
-    }
+    examined.push(...own.map((finding) => ({ ...finding, look: results.get(finding.outside) })));
   }
-  return remaining;
+  return examined;
 }
 
 /** A PVC that cannot be read is not examined, whatever the cause. */

@@ -9,9 +9,7 @@ import { STORAGE_ENTRIES } from '../../core/volume-guard/plan/storage-entries.ts
 import { savesOnPvc } from '../catalog/plan/data/persistence.ts';
 import { serversIn } from '../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
-
-/** Only `absent` is evidence that the files are elsewhere. */
-export type LookResult = 'found' | 'absent' | 'not-examined';
+import type { LookResult } from './plan/finding-states.ts';
 
 /** The start of a `find` command for the mounted volumes, which skips what storage puts there. */
 export function findInVolumes(indexes: readonly number[], options = ''): string {

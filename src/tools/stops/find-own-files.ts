@@ -19,10 +19,10 @@ import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../core/volume-copy/second-mount.ts';
 import { fileNamesOf, type DataOutside } from '../catalog/plan/data/data-outside.ts';
 import { mountedClaimsOf } from '../catalog/plan/data/workload.ts';
-import { findInVolumes, type LookResult } from './find-any-file.ts';
+import { findInVolumes } from './find-any-file.ts';
 import { usesFilesOnPvc } from './look-in-container.ts';
+import type { LookResult, PodWithDataOutside } from './plan/finding-states.ts';
 import { containerStatusOf } from './plan/lost-data.ts';
-import type { PodWithDataOutside } from './plan/stop-losses.ts';
 
 interface PodSearch {
   readonly pod: Pod;

@@ -11,7 +11,7 @@ import type { Client } from '../../core/client/client.ts';
 import { acceptsDataOutside, dataOutsidePvc } from '../catalog/plan/data/data-outside.ts';
 import { serversIn } from '../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
-import type { PodWithDataOutside } from './plan/stop-losses.ts';
+import type { PodWithDataOutside } from './plan/finding-states.ts';
 
 /** A ReplicaSet has the annotations of its Deployment. */
 const OWNERS: readonly ResourceDefinition[] = [statefulSets, ordinalSets, replicaSets];

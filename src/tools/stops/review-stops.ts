@@ -12,7 +12,8 @@ import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import { serversOfPod } from '../catalog/plan/data/servers.ts';
 import { workloadOf } from '../catalog/plan/data/workload.ts';
 import { confirmFindings } from './confirm-findings.ts';
-import { stopLossesOf, type PodWithDataOutside, type StopLosses } from './plan/stop-losses.ts';
+import type { PodWithDataOutside } from './plan/finding-states.ts';
+import { stopLossesOf, type StopLosses } from './plan/stop-losses.ts';
 import { readDataOutside } from './read-databases.ts';
 
 /** Judges only the manifests, and so creates no pod. */

@@ -25,7 +25,7 @@ import type { UnusableSecret } from '../../../core/api/networking/tls-secret.ts'
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { FileSystem } from '../../../core/api/storage/volume-usage.ts';
 import type { EngineOptions } from '../../../statefulset/controller/plan/snapshot.ts';
-import type { PodWithDataOutside } from '../../stops/plan/stop-losses.ts';
+import type { PodWithDataOutside } from '../../stops/plan/finding-states.ts';
 
 /** A list that is undefined was not read: it may be forbidden, or nothing asked for it. */
 export interface ClusterFacts {

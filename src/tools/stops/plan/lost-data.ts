@@ -9,16 +9,16 @@ import {
   mountAdvice,
   type DataOutside,
 } from '../../catalog/plan/data/data-outside.ts';
-import type { StopCheck } from './stop-facts.ts';
+import type { StopCheck, StopObjection } from './stop-facts.ts';
 
-export const dataNotOnPvc: StopCheck = ({ pod, outside }) => {
-  if (!outside || !hasFiles(pod, outside)) return undefined;
-  return {
-    message: `pod ${nameOf(pod)} ${outside.isCertain ? 'loses' : 'probably loses'} its data when it stops, because ${locationText(outside)}`,
-    action: correctionOf(outside),
-    isGuess: !outside.isCertain,
-  };
-};
+export const dataNotOnPvc: StopCheck = ({ pod, outside }) =>
+  outside && hasFilesToLose(pod, outside) ? lossOnStop(pod, outside) : undefined;
+
+export const lossOnStop = (pod: Pod, outside: DataOutside): StopObjection => ({
+  message: `pod ${nameOf(pod)} ${outside.isCertain ? 'loses' : 'probably loses'} its data when it stops, because ${locationText(outside)}`,
+  action: correctionOf(outside),
+  isGuess: !outside.isCertain,
+});
 
 /** The order matters, because the new mount replaces the pod. */
 export function correctionOf(outside: DataOutside): string {
@@ -34,7 +34,7 @@ export const containerStatusOf = ({ status }: Pod, container: Container) =>
   );
 
 /** A container's own files end with it. Only a volume of the pod outlasts a crash. */
-function hasFiles(pod: Pod, { server, directory }: DataOutside): boolean {
+export function hasFilesToLose(pod: Pod, { server, directory }: DataOutside): boolean {
   const { state, lastState } = containerStatusOf(pod, server.container) ?? {};
   if (state?.running) return true;
   return (

@@ -39,7 +39,7 @@ export interface StopObjection {
   readonly action: string;
   /** The objection may end by itself, so a command waits for a while. */
   readonly isTransient?: boolean;
-  /** It rests on a guess, so it is only a warning. */
+  /** It rests on a guess, and its message says so. */
   readonly isGuess?: boolean;
 }
 

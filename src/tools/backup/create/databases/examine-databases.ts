@@ -14,6 +14,7 @@ import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import type { DataOutside } from '../../../catalog/plan/data/data-outside.ts';
 import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
 import { lookForOwnFiles } from '../../../stops/find-own-files.ts';
+import { actionsOn, type PodWithDataOutside } from '../../../stops/plan/finding-states.ts';
 import { readDataOutside } from '../../../stops/read-databases.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
@@ -34,8 +35,8 @@ import { unsavedWritesWarning } from './unsaved-writes.ts';
 export interface ExaminedDatabases {
   /** What the backup records about the databases that it lacks, without being partial. */
   readonly notes: readonly LeftOutItem[];
-  /** Defined if a database of the pod is outside its PVC, and no files there show otherwise. */
-  dataOutsideOf(pod: Pod): Promise<DataOutside | undefined>;
+  /** Defined if the pod must not stop, because it would lose this database. */
+  lostOnStop(pod: Pod): Promise<DataOutside | undefined>;
   /** Whether a stop may put the first file on the user's PVCs, and is not known to lose data. */
   mayWriteOnStop(user: ClaimUser, pod: Pod): Promise<boolean>;
   /** Call it whenever PVCs are read. */
@@ -56,15 +57,15 @@ export async function examineDatabases(
   work: OperationContext,
 ): Promise<ExaminedDatabases> {
   const { objects, hooks } = subject;
-  const { notes, absent, overruled } = await lookAtFindings(cluster, subject, work);
+  const { notes, absent, looks } = await lookAtFindings(cluster, subject, work);
   for (const { what, reason } of notes) work.warn(`warning: ${what}: ${reason}`);
   const known = knownObjectsOf(objects);
   const copies = new Map<string, CopiedUser>();
-  const dataOutsideOf = async (pod: Pod) => {
+  const findingOf = async (pod: Pod) => {
     const findings = (await readDataOutside(cluster.client, [pod]))
-      .map(({ outside }) => outside)
-      .filter((outside) => !overruled.has(serverKey(pod, outside)));
-    return findings.find(({ isCertain }) => isCertain) ?? findings[0];
+      .map((finding) => ({ ...finding, look: looks.get(serverKey(finding)) }))
+      .filter((finding) => actionsOn(finding).downtime !== 'as-usual');
+    return findings.find(({ outside }) => outside.isCertain) ?? findings[0];
   };
   const describe = (user: ClaimUser, pod: Pod) => ({
     ...workloadOfUser(user, pod, objects),
@@ -74,9 +75,12 @@ export async function examineDatabases(
   });
   return {
     notes,
-    dataOutsideOf,
+    async lostOnStop(pod) {
+      const finding = await findingOf(pod);
+      return finding && actionsOn(finding).downtime === 'never' ? finding.outside : undefined;
+    },
     mayWriteOnStop: async (user, pod) =>
-      mayWriteOnStop(describe(user, pod)) && !(await dataOutsideOf(pod)),
+      mayWriteOnStop(describe(user, pod)) && !(await findingOf(pod)),
     onCopy(user, method) {
       const { pod } = user.member;
       if (!pod) return;
@@ -95,7 +99,8 @@ export async function examineDatabases(
   };
 }
 
-const serverKey = (pod: Pod, { server }: DataOutside) => `${uidOf(pod)}/${server.container.name}`;
+const serverKey = ({ pod, outside }: PodWithDataOutside) =>
+  `${uidOf(pod)}/${outside.server.container.name}`;
 
 /** Looks at the PVCs of each server that its manifests show to be outside them. */
 async function lookAtFindings(
@@ -105,25 +110,27 @@ async function lookAtFindings(
 ) {
   const notes = new Map<string, LeftOutItem>();
   const absent: LeftOutItem[] = [];
-  const overruled = new Set<string>();
+  const looks = new Map<string, 'found'>();
   for (const user of await databaseUsers(cluster, objects)) {
     const { pod } = user.member;
     if (!pod) continue;
     const found = await readDataOutside(cluster.client, [pod]);
     const findings = found.map(({ outside }) => outside);
     const results = await lookForOwnFiles(cluster, { ...user, pod, findings, helper }, work);
-    for (const { outside, isAccepted } of found) {
-      const result = results.get(outside);
-      if (result === 'found') overruled.add(serverKey(pod, outside));
-      if (result === 'found' || isAccepted) continue;
-      const items = result === 'absent' ? absentByFinding(outside, pod, user.claims) : [];
+    for (const finding of found) {
+      const { outside } = finding;
+      const look = results.get(outside);
+      if (look === 'found') looks.set(serverKey(finding), look);
+      const { backup } = actionsOn({ ...finding, look });
+      if (backup === 'none') continue;
+      const items = backup === 'partial' ? absentByFinding(outside, user.claims) : [];
       absent.push(...items);
       if (items.length > 0) continue;
       const what = `volumes of ${workloadOfUser(user, pod, objects).title}`;
       notes.set(`${what} ${outside.server.container.name}`, { what, reason: absenceText(outside) });
     }
   }
-  return { notes: [...notes.values()], absent, overruled };
+  return { notes: [...notes.values()], absent, looks };
 }
 
 /** Pods are listed only in the namespaces that have a known database. */

@@ -1,5 +1,5 @@
 // Decides which PVCs make a backup partial, because they were seen to lack their database. Pure.
-import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
 import { ownDisksOf } from '../../../catalog/plan/data/data-directories.ts';
 import {
@@ -22,17 +22,9 @@ export function absenceText(outside: DataOutside): string {
   return `${what} ${absence}, because ${locationText(outside)}. To correct that, ${correctionOf(outside)}`;
 }
 
-/** For a server that its manifests show outside its PVCs, and that the look has not found. */
-export function absentByFinding(
-  outside: DataOutside,
-  pod: Pod,
-  claims: readonly PersistentVolumeClaim[],
-): LeftOutItem[] {
-  const { server, isCertain } = outside;
-  const isRunning = containerStatusOf(pod, server.container)?.state?.running !== undefined;
-  if (!isCertain || !isRunning || mustHaveFiles(server) !== 'certainly') return [];
-  return itemsOf(ownClaimsOf(server, claims), absenceText(outside));
-}
+/** For a finding whose state makes the backup partial. */
+export const absentByFinding = (outside: DataOutside, claims: readonly PersistentVolumeClaim[]) =>
+  itemsOf(ownClaimsOf(outside.server, claims), absenceText(outside));
 
 /**
  * For a server whose PVCs had no file at all when they were copied, whatever its manifests say. It

@@ -115,7 +115,7 @@ export async function copyMember(
     return { ...now, claims, set, output, hooks, databases, outages, leadership };
   };
   const first = await current();
-  if (first.member.pod && (await wouldLoseDatabase(first.member.pod, databases)))
+  if (first.member.pod && (await databases.lostOnStop(first.member.pod)))
     return await copyWhileInUse(cluster, first, work);
   const stranding =
     (await obstacleInOtherClusters(cluster, first)) ?? (await obstacleToStop(cluster, first, work));
@@ -162,8 +162,7 @@ export async function copyOtherWorkload(
   const copying = { ...user, output, hooks, databases, outages };
   if (!stoppable) return await copyWhileInUse(cluster, copying, work);
   for (const pod of stoppable.pods) {
-    if (await wouldLoseDatabase(pod, databases))
-      return await copyWhileInUse(cluster, copying, work);
+    if (await databases.lostOnStop(pod)) return await copyWhileInUse(cluster, copying, work);
   }
   if (await copyIfUnchanged(cluster, copying, work))
     return void (await warnOfWriters(cluster, copying, work));
@@ -215,14 +214,6 @@ async function copyIfEmpty(
   return true;
 }
 
-const isCertain = ({ isGuess }: StopReason) => !isGuess;
-
-/** The PVCs of such a pod are copied while it runs. */
-async function wouldLoseDatabase(pod: Pod, databases: ExaminedDatabases): Promise<boolean> {
-  const outside = await databases.dataOutsideOf(pod);
-  return reasonsAgainstStop({ pod, outside }, ['data-not-on-pvc']).some(isCertain);
-}
-
 /** Throws OrdinalError `ORD_BACKUP_STOP` if a PVC is being deleted, or lacks the database. */
 async function refuseLossOfData(
   { client }: OpenCluster,
@@ -233,9 +224,8 @@ async function refuseLossOfData(
   const claims = await Promise.all(
     claimNames(pod).map((name) => api.get({ namespace: namespaceOf(pod), name })),
   );
-  const facts = { pod, claims, outside: await databases.dataOutsideOf(pod) };
-  const reasons = reasonsAgainstStop(facts, ['claim-being-deleted', 'data-not-on-pvc']);
-  const reason = reasons.find(isCertain);
+  const facts = { pod, claims, outside: await databases.lostOnStop(pod) };
+  const [reason] = reasonsAgainstStop(facts, ['claim-being-deleted', 'data-not-on-pvc']);
   if (reason) throw new OrdinalError('ORD_BACKUP_STOP', reason.message, { action: reason.action });
 }
 

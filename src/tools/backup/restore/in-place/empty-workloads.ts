@@ -20,7 +20,8 @@ import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.
 import { runningUserOf } from '../../../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import { STORAGE_ENTRIES } from '../../../../core/volume-guard/plan/storage-entries.ts';
-import { lookForAnyFile, type LookResult } from '../../../stops/find-any-file.ts';
+import { lookForAnyFile } from '../../../stops/find-any-file.ts';
+import type { LookResult } from '../../../stops/plan/finding-states.ts';
 import { examineDatabases } from '../../create/databases/examine-databases.ts';
 import type { Visitor } from '../../format/visit-archive.ts';
 import { mountRequestsOf, podsUsing } from '../../objects/claim-users.ts';

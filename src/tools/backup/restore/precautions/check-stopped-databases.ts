@@ -3,8 +3,9 @@
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { actionsOn } from '../../../stops/plan/finding-states.ts';
+import { lossOnStop } from '../../../stops/plan/lost-data.ts';
 import { basisText, stopLossesOf } from '../../../stops/plan/stop-losses.ts';
-import { reasonsAgainstStop } from '../../../stops/plan/stop-reasons.ts';
 import { readDataOutside } from '../../../stops/read-databases.ts';
 import { examineStops } from '../../../stops/review-stops.ts';
 import { byNamespace, podsUsing } from '../../objects/claim-users.ts';
@@ -27,13 +28,10 @@ export async function databasesOutsideClaims(restore: CheckedRestore): Promise<C
       ? await readDataOutside(client, stopped)
       : await examineStops(restore.cluster, stopped, restore.work);
     concerns.push(...stopLossesOf(found).warnings.map(warning));
-    for (const finding of found) {
-      const [reason] = reasonsAgainstStop(finding, ['data-not-on-pvc']);
-      if (!reason || reason.isGuess) continue;
-      const loss = { reason: reason.message + basisText(finding), advice: reason.action };
-      concerns.push({ loss });
-      break;
-    }
+    const lost = found.find((finding) => actionsOn(finding).stop === 'ask');
+    if (!lost) continue;
+    const { message, action } = lossOnStop(lost.pod, lost.outside);
+    concerns.push({ loss: { reason: message + basisText(lost), advice: action } });
   }
   return concerns;
 }
