@@ -27,16 +27,16 @@ const LIMITS = { rows: 40, soundRows: 15, groupsOfRule: 5, hint: 'See --all.' };
 export async function audit(command: Command): Promise<number> {
   const signal = untilInterrupted();
   try {
-    const file = applyOptionsFile(command);
-    if (file) warn(`using the options in ${file.file}`);
+    const fromFile = applyOptionsFile(command);
+    if (fromFile) warn(`using the options in ${fromFile.file}`);
     const flags = command.opts<AuditFlags>();
     const { client, namespace: ownNamespace } = openCluster(flags);
     const options = {
       namespace: flags.namespace,
       ownNamespace,
       maxAgeMs: flags.maxAge,
-      accepted: file?.acceptedInAudit ?? [],
-      acceptedGaps: file?.acceptedUnread ?? new Map<string, string>(),
+      accepted: fromFile?.acceptedInAudit ?? [],
+      acceptedGaps: fromFile?.acceptedUnread ?? new Map<string, string>(),
       write: stepWriter(flags),
     };
     const report = await auditCluster(options, { client, clock: systemClock, signal });

@@ -203,11 +203,11 @@ function namespaceSummary(namespace: string, backups: readonly DescribedBackup[]
 
 function printNamespaces(namespaces: readonly ReturnType<typeof namespaceSummary>[]): void {
   if (namespaces.length === 0) return;
-  const rows = namespaces.map((namespace) => [
-    namespace.namespace,
-    namespace.state,
-    namespace.lastComplete ?? 'none',
-    namespace.lastVerified ?? 'none',
+  const rows = namespaces.map((summary) => [
+    summary.namespace,
+    summary.state,
+    summary.lastComplete ?? 'none',
+    summary.lastVerified ?? 'none',
   ]);
   print(
     `\n${textTable([['NAMESPACE', 'IN THE LAST BACKUP', 'LAST COMPLETE', 'LAST VERIFIED'], ...rows])}`,

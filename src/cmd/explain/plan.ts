@@ -41,10 +41,10 @@ interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'nam
  * manifests are invalid.
  */
 export async function runPlan(command: Command): Promise<number> {
-  const file = applyOptionsFile(command);
-  if (file) warn(`using the options in ${file.file}`);
+  const fromFile = applyOptionsFile(command);
+  if (fromFile) warn(`using the options in ${fromFile.file}`);
   const flags = command.opts<PlanCommandOptions>();
-  const { forecasts, leaving, result, namespace } = await planOf(flags, file?.accepted ?? []);
+  const { forecasts, leaving, result, namespace } = await planOf(flags, fromFile?.accepted ?? []);
   const reusesValues = flags.release !== undefined;
   const report = result && writeFindings(result, { ...flags, namespace, reusesValues });
   const entries = withFindings([...forecasts, ...leaving], report?.findings ?? []);

@@ -56,7 +56,7 @@ export async function reviewApply(
       textsOf(one).map((message) => ({ object: one.object.toLowerCase(), message })),
     );
   const changed = all.filter(
-    (manifest) => manifest.forecast.change === 'update' && isWorkloadOrVolume(manifest.manifest),
+    ({ forecast, manifest }) => forecast.change === 'update' && isWorkloadOrVolume(manifest),
   );
   await assertClaimsAreReadable(cluster, changed).catch(onUnfinished);
   const causes = failures

@@ -129,7 +129,7 @@ async function markClaims(
     // The annotation decides whether a move may overwrite the data. The patch has preconditions, so
     // that a delayed request cannot alter a PVC that has changed since.
     const { uid, resourceVersion } = claim.metadata;
-    const source = sources.find((pvc) => nameOf(pvc) === name.name);
+    const source = sources.find((pvc) => nameOf(pvc) === nameOf(claim));
     const origin = source && originMark(source, claim.spec?.volumeName ?? '');
     const annotations = { [COPY_OF_ANNOTATION]: copyOf, [COPIED_FROM_ANNOTATION]: null, ...origin };
     const body = { metadata: { uid, resourceVersion, annotations } };

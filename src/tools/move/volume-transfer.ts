@@ -186,7 +186,7 @@ export class VolumeTransfer {
   ): Promise<void> {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(claim);
-    const there = view[to].claims.find((pvc) => nameOf(pvc) === name.name);
+    const there = view[to].claims.find((pvc) => nameOf(pvc) === nameOf(claim));
     const room = effectiveSizeOf(claim);
     const original = view.home.set;
     if (!there) {
@@ -200,15 +200,19 @@ export class VolumeTransfer {
       await api.create(claimFor(withoutClusterFields(claim) as PersistentVolumeClaim, wanted));
     } else if (isTerminating(there) || (to === 'away' && !isCopyOf(there, original))) {
       const why = isTerminating(there) ? 'is being deleted' : 'contains other data';
-      throw new OrdinalError('ORD_MOVE_REFUSED', `the PVC ${name.name} in ${site.name} ${why}`, {
-        action: 'run the command again when that PVC is gone',
-      });
+      throw new OrdinalError(
+        'ORD_MOVE_REFUSED',
+        `the PVC ${nameOf(claim)} in ${site.name} ${why}`,
+        {
+          action: 'run the command again when that PVC is gone',
+        },
+      );
     } else if (compareQuantities(parseQuantity(effectiveSizeOf(there)), parseQuantity(room)) < 0) {
       const body = { spec: { resources: { requests: { storage: room } } } };
       // A failed expansion is only a warning, because the data may still fit.
       await api.patch(name, { type: 'merge', body }).catch((error: unknown) => {
         this.#options.warn(
-          `the PVC ${name.name} in ${site.name} could not be expanded: ${errorMessage(error)}`,
+          `the PVC ${nameOf(claim)} in ${site.name} could not be expanded: ${errorMessage(error)}`,
         );
       });
     }

@@ -273,10 +273,10 @@ function structType(schema: Schema, { name, isRoot, isPlain = false }: Naming): 
 /** The declared structs in a type, by name. */
 export function structsIn(declared: DeclaredType): ReadonlyMap<string, DeclaredType> {
   const found = new Map<string, DeclaredType>();
-  const visit = (type: DeclaredType) => {
-    if (type.fields) found.set(type.type.name, type);
-    for (const field of type.fields?.values() ?? []) visit(field.declared);
-    if (type.element) visit(type.element);
+  const visit = (nested: DeclaredType) => {
+    if (nested.fields) found.set(nested.type.name, nested);
+    for (const field of nested.fields?.values() ?? []) visit(field.declared);
+    if (nested.element) visit(nested.element);
   };
   visit(declared);
   return found;

@@ -257,10 +257,14 @@ async function verdictOnData(
 function withHeldBack(planned: readonly PreviewedObject[]): PreviewedObject[] {
   const all = planned.map(({ object }) => object);
   const refused = planned.filter(({ action }) => action === 'refuse').map(({ object }) => object);
-  return planned.map((object) => {
-    const missing = refused.find((other) => dependsOnMissing(object.object, other, all));
-    if (!missing || object.action !== 'create') return object;
-    return { ...object, action: 'refuse', remark: `it must not start without ${titleOf(missing)}` };
+  return planned.map((preview) => {
+    const missing = refused.find((other) => dependsOnMissing(preview.object, other, all));
+    if (!missing || preview.action !== 'create') return preview;
+    return {
+      ...preview,
+      action: 'refuse',
+      remark: `it must not start without ${titleOf(missing)}`,
+    };
   });
 }
 

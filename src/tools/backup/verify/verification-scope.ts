@@ -55,12 +55,12 @@ export function verificationScopeOf(
       isOfSets || hasData || !(needs.some(isBinding) || isolationLeakOf(needs)),
   );
   const needed = new Set(started.flatMap(({ needs }) => needs));
-  const wanted = all.filter((object) =>
-    groupKindOf(object.object) === '/Service'
-      ? !isExternalName(object.object)
-      : isOfSets || needed.has(object),
+  const wanted = all.filter((entry) =>
+    groupKindOf(entry.object) === '/Service'
+      ? !isExternalName(entry.object)
+      : isOfSets || needed.has(entry),
   );
-  const left = all.filter((object) => !wanted.includes(object));
+  const left = all.filter((entry) => !wanted.includes(entry));
   const workloads = started.map(({ object }) => object);
   const withData = started.filter(({ hasData }) => hasData).map(({ object }) => object);
   const usual = isOfSets || withData.length === 0 ? workloads : withData;

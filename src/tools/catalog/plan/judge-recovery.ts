@@ -51,10 +51,10 @@ export const looksLikeOneTimeAction = (object: KubernetesObject) =>
 export function isFinishedAction(object: KubernetesObject): boolean {
   if (looksLikeOneTimeAction(object)) return Object.keys(statusToBackUp(object)!).length > 0;
   return (operatorRecoveryOf(object)?.actions ?? []).some(
-    (kinds) =>
-      kinds.kinds.includes(object.kind) &&
-      (!kinds.if || isMatch(object, kinds.if)) &&
-      !(kinds.unless && isMatch(object, kinds.unless)),
+    (action) =>
+      action.kinds.includes(object.kind) &&
+      (!action.if || isMatch(object, action.if)) &&
+      !(action.unless && isMatch(object, action.unless)),
   );
 }
 

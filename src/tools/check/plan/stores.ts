@@ -90,13 +90,13 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
   // Scenarios that lacked the writes to test this store are left out, so that they do not lower
   // what the other scenarios have verified.
   const untested = judged.filter(
-    ({ lacksWrites, result }) => lacksWrites && result.result !== 'failed',
+    ({ lacksWrites, result: outcome }) => lacksWrites && outcome.result !== 'failed',
   );
   const runs =
     untested.length < judged.length ? judged.filter((run) => !untested.includes(run)) : judged;
   // A failure may have ended a run before its data was compared, so failed runs count only if all
   // runs have failed.
-  const completed = runs.filter(({ result }) => result.result !== 'failed');
+  const completed = runs.filter(({ result: outcome }) => outcome.result !== 'failed');
   const strongest = EVIDENCE_LEVELS.findLast((kind) => runs.some((run) => run.verified === kind));
   const verified = completed.length > 0 ? weakestEvidenceOf(completed) : (strongest ?? 'nothing');
   const alike = [...completed, ...runs].filter((run) => run.verified === verified);

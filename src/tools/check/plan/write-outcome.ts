@@ -101,12 +101,12 @@ export interface WriteLoss {
   readonly runs: readonly WriteRun[];
   readonly count: number;
   /** The first fault for which all earlier writes were lost, if there is one. */
-  readonly allBefore?: { readonly fault: EventOf<'step'>; readonly count: number } | undefined;
+  readonly allBefore?: { readonly step: EventOf<'step'>; readonly count: number } | undefined;
   /**
    * Set if only the last writes before faults were lost: the longest such period, and the fault
    * that ended it.
    */
-  readonly window?: { readonly fault: EventOf<'step'>; readonly ms: number } | undefined;
+  readonly window?: { readonly step: EventOf<'step'>; readonly ms: number } | undefined;
 }
 
 export function lossOf(history: History, { runs, final }: WriteOutcome): WriteLoss | undefined {
@@ -121,9 +121,9 @@ export function lossOf(history: History, { runs, final }: WriteOutcome): WriteLo
   const wipe = faults.findLast(({ atMs }) => atMs < firstKeptMs);
   const earlier = lost.filter(({ startMs }) => startMs < firstKeptMs).map(({ ids }) => ids);
   const windows = joinedRuns(lost).map(({ startMs, endMs, isFromCutNode }) => {
-    const fault = faults.find(({ atMs }) => endMs <= atMs + INJECTION_MS);
-    const isLast = fault && !kept.some((run) => run.startMs >= endMs && run.endMs < fault.atMs);
-    return isLast && !isFromCutNode ? { fault, ms: Math.max(fault.atMs - startMs, 0) } : undefined;
+    const step = faults.find(({ atMs }) => endMs <= atMs + INJECTION_MS);
+    const isLast = step && !kept.some((run) => run.startMs >= endMs && run.endMs < step.atMs);
+    return isLast && !isFromCutNode ? { step, ms: Math.max(step.atMs - startMs, 0) } : undefined;
   });
   const known = windows.filter((window) => window !== undefined);
   const longest = known.toSorted((left, right) => right.ms - left.ms)[0];
@@ -131,7 +131,7 @@ export function lossOf(history: History, { runs, final }: WriteOutcome): WriteLo
   return {
     runs: lost,
     count: countOf(final.lost),
-    allBefore: wipe && earlier.length > 0 ? { fault: wipe, count: countOf(earlier) } : undefined,
+    allBefore: wipe && earlier.length > 0 ? { step: wipe, count: countOf(earlier) } : undefined,
     window: known.length === windows.length && !isDamaged ? longest : undefined,
   };
 }

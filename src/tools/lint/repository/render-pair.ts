@@ -95,10 +95,10 @@ async function partsOf(
     await node?.application.renderAgain?.({ isPartial: true }).then(
       ({ objects }): RenderResult => ({ objects, gap }),
       (cause: unknown) => {
-        const failure = failedRenderResult(asFailure(cause, revision), revision);
+        const result = failedRenderResult(asFailure(cause, revision), revision);
         // A failed patch does not prove that the files are broken, because it may target an object
         // of the chart that the partial render omits.
-        return failure.failure?.includes('patch') ? { ...failure, cannotBeBuilt: false } : failure;
+        return result.failure?.includes('patch') ? { ...result, cannotBeBuilt: false } : result;
       },
     );
   const [previous, current] = await Promise.all([part(pair.previous), part(pair.current)]);

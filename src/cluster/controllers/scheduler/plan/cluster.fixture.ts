@@ -93,7 +93,7 @@ function withPods(node: Node, pods: readonly Pod[]): SchedulerNodeInfo {
   const facts = pods.map((pod) => schedulerPodInfo(pod));
   return {
     ...nodeInfoWithoutPods(node),
-    pods: new Map(facts.map((pod) => [nameOf(pod.pod), pod])),
+    pods: new Map(facts.map((info) => [nameOf(info.pod), info])),
     requested: sumOfRequests(facts),
     controlled: countByController(facts),
   };

@@ -184,19 +184,19 @@ const urls: readonly Declaration[] = [
     'getScheme',
     'url_get_scheme',
     `${U}.() -> string`,
-    (url: CelUrl) => (isAbsolute(url) ? url.url.protocol.slice(0, -1) : ''),
+    (parsed: CelUrl) => (isAbsolute(parsed) ? parsed.url.protocol.slice(0, -1) : ''),
   ],
   [
     'getHost',
     'url_get_host',
     `${U}.() -> string`,
-    (url: CelUrl) => (isAbsolute(url) ? url.url.host : ''),
+    (parsed: CelUrl) => (isAbsolute(parsed) ? parsed.url.host : ''),
   ],
   [
     'getHostname',
     'url_get_hostname',
     `${U}.() -> string`,
-    (url: CelUrl) => (isAbsolute(url) ? url.url.hostname.replace(/^\[|\]$/g, '') : ''),
+    (parsed: CelUrl) => (isAbsolute(parsed) ? parsed.url.hostname.replace(/^\[|\]$/g, '') : ''),
   ],
   [
     'getPort',

@@ -35,8 +35,8 @@ export function namedServers(
   const mentionsBy = (pattern: RegExp) =>
     [...text.matchAll(pattern)].flatMap(([, word = '', namespace]) => {
       const matches = inReach.filter(
-        (name) =>
-          [own, namespace].includes(name.namespace) && `${word}-`.startsWith(`${name.name}-`),
+        (server) =>
+          [own, namespace].includes(server.namespace) && `${word}-`.startsWith(`${server.name}-`),
       );
       const longest = Math.max(...matches.map(({ name }) => name.length));
       return matches

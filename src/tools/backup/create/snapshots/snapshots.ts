@@ -200,13 +200,13 @@ async function awaitAll(
   work: OperationContext,
 ): Promise<ClaimSnapshot[]> {
   const ready: ClaimSnapshot[] = [];
-  for (const snapshot of wanted.taken) {
-    const { claim } = snapshot;
-    const name = { namespace: namespaceOf(claim), name: nameOf(snapshot.snapshot) };
+  for (const taken of wanted.taken) {
+    const { claim, snapshot } = taken;
+    const name = { namespace: namespaceOf(claim), name: nameOf(snapshot) };
     const read = async () => await client.resource(volumeSnapshots).get(name);
     const awaited = { source: `PVC ${keyOf(claim)}`, claim, isCutEnough: wanted.isCutEnough };
     try {
-      ready.push({ ...snapshot, snapshot: await awaitReadyToUse(read, awaited, work) });
+      ready.push({ ...taken, snapshot: await awaitReadyToUse(read, awaited, work) });
     } catch (error) {
       wanted.onFailure([claim], error);
     }

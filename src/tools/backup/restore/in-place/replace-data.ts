@@ -165,10 +165,10 @@ export async function replaceData(
 }
 
 /** The helper of a member that keeps a volume has to run where that volume is. */
-const placedAnywhere = (member: RestoredMember): RestoredMember =>
-  !member.surplus && member.volumes.every(({ loss }) => loss)
-    ? { ...member, member: withoutPlacement(member.member) }
-    : member;
+const placedAnywhere = (restored: RestoredMember): RestoredMember =>
+  !restored.surplus && restored.volumes.every(({ loss }) => loss)
+    ? { ...restored, member: withoutPlacement(restored.member) }
+    : restored;
 
 async function carryOut(
   cluster: OpenCluster,
@@ -273,14 +273,14 @@ async function storePrevious(
   if (!previous) return undefined;
   const runs = (pod?: Pod) =>
     pod?.status?.phase === 'Running' && !isTerminating(pod) && !isTemporaryObject(pod);
-  const isUnsaved = (member: RestoredMember) =>
-    member.surplus
-      ? runs(member.member.pod) ||
-        member.surplus.some(
+  const isUnsaved = (restored: RestoredMember) =>
+    restored.surplus
+      ? runs(restored.member.pod) ||
+        restored.surplus.some(
           (claim) =>
             claims.includes(claim) && !(REPLACED_DATA in (claim.metadata.annotations ?? {})),
         )
-      : hasUnsavedData(member, runs(member.member.pod));
+      : hasUnsavedData(restored, runs(restored.member.pod));
   if (!members.some(isUnsaved)) return { is: 'own-copy', of: 'an interrupted restore' };
   const at = await previous.save?.(refills);
   for (const claim of claims)

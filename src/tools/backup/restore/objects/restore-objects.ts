@@ -231,8 +231,8 @@ function reportSkippedObjects(
     }
   }
   const ofMachines = all
-    .filter((object) => object.skipped?.by === 'machine')
-    .map((object) => object.object);
+    .filter(({ skipped }) => skipped?.by === 'machine')
+    .map(({ object }) => object);
   for (const kind of new Set(ofMachines.map((object) => object.kind))) {
     const keys = abbreviatedList(ofMachines.filter((object) => object.kind === kind).map(keyOf));
     warn(

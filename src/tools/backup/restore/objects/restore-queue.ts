@@ -49,7 +49,7 @@ export class RestoreQueue {
   ) {
     this.#client = client;
     this.#maker = maker;
-    this.#wanted = new Map(wanted.map((object) => [object.object, object]));
+    this.#wanted = new Map(wanted.map((entry) => [entry.object, entry]));
     this.#all = [...this.#wanted.keys()];
     this.#work = work;
   }

@@ -27,10 +27,10 @@ export const withMergePatches = (object: KubernetesObject, ...patches: Json[]) =
 
 export function prepareForOperators(wanted: readonly ObjectToRestore[]): ObjectToRestore[] {
   const actions = actionsAmong(wanted.map(({ object }) => object));
-  return wanted.map((object) => {
-    const skipped =
-      actions.get(uidOf(object.object)) ?? object.skipped ?? leftToOperator(object.object);
-    return skipped ? { ...object, skipped } : { ...object, ...withPrecautions(object.object) };
+  return wanted.map((entry) => {
+    const { object } = entry;
+    const skipped = actions.get(uidOf(object)) ?? entry.skipped ?? leftToOperator(object);
+    return skipped ? { ...entry, skipped } : { ...entry, ...withPrecautions(object) };
   });
 }
 

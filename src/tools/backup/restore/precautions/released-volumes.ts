@@ -55,16 +55,16 @@ const factText = ({ claim, volume }: ReleasedVolume) =>
   `PersistentVolume ${volume} is Released, and still has the data of PVC ${keyOf(claim)}, which may be newer than the backup`;
 
 /** For a PVC that does not exist yet. */
-export const reserveVolumeAdvice = (volume: ReleasedVolume) =>
-  `${factText(volume)}. To use that data instead, run this before the restore, which then keeps it:${commandLines([reserveCommand(volume.claim, volume.volume)])}`;
+export const reserveVolumeAdvice = (released: ReleasedVolume) =>
+  `${factText(released)}. To use that data instead, run this before the restore, which then keeps it:${commandLines([reserveCommand(released.claim, released.volume)])}`;
 
 /** For a PVC that has another volume. `objects` are those of the backup. */
 export function swapVolumeAdvice(
-  volume: ReleasedVolume,
+  released: ReleasedVolume,
   objects: readonly KubernetesObject[],
 ): string {
-  const name = nameOf(volume.claim);
-  const namespace = namespaceOf(volume.claim);
+  const name = nameOf(released.claim);
+  const namespace = namespaceOf(released.claim);
   const stored = objects.filter((object) => namespaceOf(object) === namespace);
   const users = claimWorkloads([name], { live: [], stored, pods: [] }).map(({ object }) => object);
   const isScalable = (user: KubernetesObject) =>
@@ -88,11 +88,11 @@ export function swapVolumeAdvice(
       .map((user) => change('patch', user, '--type', 'merge', '-p', retaining)),
     ...scaled.map((user) => change('scale', user, '--replicas', '0')),
     reassign(`pvc/${name}`, `${name}-replaced`),
-    reassign(`pv/${volume.volume}`, name),
+    reassign(`pv/${released.volume}`, name),
     ...scaled.map((user) => change('scale', user, '--replicas', `${user.spec?.replicas ?? 1}`)),
   ];
   // Scaling a set down would make its members leave the database.
   const isByHand = scaled.length < users.length || scaled.some(({ spec }) => spec?.hooks?.leave);
   const steps = isByHand ? commands.filter(({ program }) => program === 'ordinal') : commands;
-  return `${factText(volume)}. To use that data instead, ${isByHand ? 'stop the pods that use the PVC, and ' : ''}run:${commandLines(steps)}`;
+  return `${factText(released)}. To use that data instead, ${isByHand ? 'stop the pods that use the PVC, and ' : ''}run:${commandLines(steps)}`;
 }

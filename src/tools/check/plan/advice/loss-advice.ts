@@ -76,7 +76,7 @@ function unwritableVolume(history: History, database: DatabaseLayout, outcome: W
       database.groups.includes(group) && lines.some((line) => PERMISSION_ERROR_PATTERN.test(line)),
   );
   const isEmpty = membersOf(history, database).every(
-    (files) => files.files && storedFiles(files).length === 0,
+    (member) => member.files && storedFiles(member).length === 0,
   );
   if (!denied || !(isEmpty || unsavedData(history, database, outcome))) return undefined;
   return `The writes did not reach the PVC, and ${denied.member} logged that it lacks a permission before it was deleted. Set fsGroup in the securityContext of the pod, or give the volume to the user of the server with chown in an init container.`;
@@ -92,12 +92,12 @@ function replicationFault(
   if (runs.some(({ isFromCutNode }) => isFromCutNode)) {
     return 'A leader that was cut off has accepted writes. Acknowledge a write only when a majority or a synchronous replica has it.';
   }
-  if (allBefore?.fault.fault !== 'empty-disk') return undefined;
+  if (allBefore?.step.fault !== 'empty-disk') return undefined;
   return 'A member with an empty volume has become the leader, and the others have copied its empty state. Let a member without data start only as a follower, after a failover.';
 }
 
 function bufferedByDesign(database: DatabaseLayout, { window }: WriteLoss): string | undefined {
-  const isSudden = window?.fault.fault === 'crash' || window?.fault.fault === 'power-loss';
+  const isSudden = window?.step.fault === 'crash' || window?.step.fault === 'power-loss';
   return isSudden ? entryFor(database)?.protocol?.neverSyncs : undefined;
 }
 
@@ -157,7 +157,7 @@ function lastWrites(
 ) {
   if (!window) return undefined;
   const tradeOff = allBefore ? '' : ` ${TRADE_OFF}`;
-  const { fault, members = [] } = window.fault;
+  const { fault, members = [] } = window.step;
   const hitAll = database.members.every((member) => members.includes(member));
   if (fault === 'power-loss' && (hitAll || !isReplicated(database))) {
     const setting = entryFor(database)?.protocol?.syncSettings;
@@ -171,7 +171,7 @@ function lastWrites(
 }
 
 function startedEmpty(history: History, database: DatabaseLayout, { allBefore }: WriteLoss) {
-  if (allBefore?.fault.fault !== 'restore') return undefined;
+  if (allBefore?.step.fault !== 'restore') return undefined;
   const hadFiles = membersOf(history, database).some((member) => storedFiles(member).length > 0);
   const [container] = history.layout.groups
     .filter(({ object }) => database.groups.includes(object))

@@ -31,19 +31,19 @@ export const dataOutsidePvc: Rule = (history) => {
   if (history.name !== 'restart') return NOT_APPLIED;
   const byGroup = new Map<string, Finding>();
   const { members = [] } = filesAt(history, 'before') ?? {};
-  for (const member of members) {
-    const outside = outsideFiles(history, member);
-    if (outside.length === 0 || byGroup.has(member.group)) continue;
-    const listed = member.files?.filter(({ storage }) => storage === 'claim').length ?? 0;
-    const stored = listed + (member.unchanged?.count ?? 0);
-    const paths = [...new Set(member.mounts.map(({ path }) => path))].join(', ');
+  for (const listing of members) {
+    const outside = outsideFiles(history, listing);
+    if (outside.length === 0 || byGroup.has(listing.group)) continue;
+    const listed = listing.files?.filter(({ storage }) => storage === 'claim').length ?? 0;
+    const stored = listed + (listing.unchanged?.count ?? 0);
+    const paths = [...new Set(listing.mounts.map(({ path }) => path))].join(', ');
     const lines = outside.map(
       ({ path, size, storage }) => `${path} (${formatBytes(size)}) is on ${STORAGE_NAMES[storage]}`,
     );
-    byGroup.set(member.group, {
+    byGroup.set(listing.group, {
       reason: 'data-outside-pvc',
-      object: member.group,
-      message: `Pod ${member.member} of ${member.group} keeps data outside its PVCs, where it is deleted with the pod.`,
+      object: listing.group,
+      message: `Pod ${listing.member} of ${listing.group} keeps data outside its PVCs, where it is deleted with the pod.`,
       evidence: [
         ...truncateLines(lines, 'files'),
         paths === ''

@@ -30,7 +30,8 @@ export const filesLost: Rule = (history) => {
   for (const change of fileChanges(history)) {
     const { before, after, stored } = change;
     const isListed =
-      after.length > 0 && [before, ...after].every((files) => files.files && !files.isTruncated);
+      after.length > 0 &&
+      [before, ...after].every(({ files, isTruncated }) => files && !isTruncated);
     // File changes do not matter if the database still has all its writes.
     if (!isListed || change.isVerified || leftBehindFinding(history, change)) continue;
     const bytes = stored.reduce((sum, { size }) => sum + size, before.unchanged?.bytes ?? 0);

@@ -25,12 +25,12 @@ function lossText({ count, allBefore, window }: WriteLoss, total: number, owner:
   if (allBefore) {
     const later =
       count > allBefore.count ? `, and so were ${count - allBefore.count} later ones` : '';
-    return `All ${allBefore.count} writes${owner} that were acknowledged before the step "${allBefore.fault.text}" were lost${later}.`;
+    return `All ${allBefore.count} writes${owner} that were acknowledged before the step "${allBefore.step.text}" were lost${later}.`;
   }
   const lost = `${count} of ${total} acknowledged writes${owner} were lost`;
   if (!window) return `${lost}.`;
   const seconds = Math.max(toSeconds(window.ms), 0.1);
-  return `${lost}: those of the last ${seconds}s before the step "${window.fault.text}".`;
+  return `${lost}: those of the last ${seconds}s before the step "${window.step.text}".`;
 }
 
 /** The IDs that members have returned before the end. */

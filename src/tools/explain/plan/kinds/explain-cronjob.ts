@@ -64,8 +64,8 @@ function explainRun(cronJob: CronJob, job: Job, facts: ClusterFacts): Reason[] {
   const again = ['job', `${name}-again`, `--from=cronjob/${name}`, '-n', namespaceOf(cronJob)];
   const how = 'correct the CronJob; to test it before the next scheduled time, run:';
   const opens = [{ how, commands: [plainKubectl('create', ...again)] }];
-  return explainJob(job, facts).waits.map((reason) => {
-    const own = reason.reason === 'JobFailed' ? { ...reason, opens } : reason;
+  return explainJob(job, facts).waits.map((wait) => {
+    const own = wait.reason === 'JobFailed' ? { ...wait, opens } : wait;
     return reasonAbout(job, `job ${nameOf(job)}`, own);
   });
 }

@@ -353,14 +353,13 @@ const CAUSED_BY_MACHINE = ['ContainerCrashes', 'ContainerRefused', 'ImageNotPull
  * If the pod's node runs pods without a sandbox, suggests that as a possible cause, because the pod
  * may work on another machine.
  */
-function suspectMachine(reason: Reason, pod: Pod, { nodes }: ClusterFacts): Reason {
+function suspectMachine(wait: Reason, pod: Pod, { nodes }: ClusterFacts): Reason {
   const node = nodes?.find((candidate) => nameOf(candidate) === pod.spec?.nodeName);
   const sandbox = findCondition(node?.status?.conditions, 'ordinal.dev/SandboxAvailable');
-  if (!node || sandbox?.status !== 'False' || !CAUSED_BY_MACHINE.includes(reason.reason))
-    return reason;
+  if (!node || sandbox?.status !== 'False' || !CAUSED_BY_MACHINE.includes(wait.reason)) return wait;
   const how =
     `the machine may be the cause: ${nameOf(node)} runs pods as plain ` +
     'processes, without images and mounts. They share its ports, so let each server listen only ' +
     'on status.podIP. To find out how to enable containers, run this on that machine:';
-  return { ...reason, opens: [...reason.opens, { how, commands: [doctor] }] };
+  return { ...wait, opens: [...wait.opens, { how, commands: [doctor] }] };
 }

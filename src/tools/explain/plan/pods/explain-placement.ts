@@ -206,13 +206,13 @@ function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView)
   const tolerant = schedulerPodInfo({ ...pod, spec });
   const same: UnfitNode[] = [];
   const others: UnfitNode[] = [];
-  for (const node of unfit) {
-    const decision = node.reasons.some((reason) => TOLERABLE_REASONS.includes(reason))
-      ? chooseNode(tolerant, { ...view, nodes: [node.node] })
+  for (const rejection of unfit) {
+    const decision = rejection.reasons.some((reason) => TOLERABLE_REASONS.includes(reason))
+      ? chooseNode(tolerant, { ...view, nodes: [rejection.node] })
       : undefined;
     const [deeper] = !decision || decision.node ? [] : decision.unfit;
     if (deeper?.reasons.some((reason) => PERMANENT_REASONS.includes(reason))) others.push(deeper);
-    else same.push(node);
+    else same.push(rejection);
   }
   return [...same, ...others];
 }

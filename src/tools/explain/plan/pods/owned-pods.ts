@@ -50,12 +50,15 @@ export function podsOf(workload: KubernetesObject, { pods }: ClusterFacts): read
 export function explainPods(pods: readonly Pod[], facts: ClusterFacts): Reason[] {
   const groups = new Map<string, { pod: Pod; reason: Reason; count: number }>();
   for (const pod of pods) {
-    for (const reason of explainPod(pod, facts)) {
+    for (const wait of explainPod(pod, facts)) {
       // The text after the colon varies with addresses and times.
-      const key = `${reason.reason} ${reason.message.split(/[:,]/, 1)[0]}`;
+      const key = `${wait.reason} ${wait.message.split(/[:,]/, 1)[0]}`;
       const known = groups.get(key);
-      const isBetter = !known || tellsMore(reason, known.reason);
-      groups.set(key, { ...(isBetter ? { pod, reason } : known), count: (known?.count ?? 0) + 1 });
+      const isBetter = !known || tellsMore(wait, known.reason);
+      groups.set(key, {
+        ...(isBetter ? { pod, reason: wait } : known),
+        count: (known?.count ?? 0) + 1,
+      });
     }
   }
   return [...groups.values()]

@@ -64,7 +64,7 @@ export function isOnlyCordoned(unfit: readonly UnfitNode[]): boolean {
 
 /** One part for each reason, the most frequent first. */
 export function explainUnfitNodes(
-  pod: SchedulerPodInfo,
+  podInfo: SchedulerPodInfo,
   unfit: readonly UnfitNode[],
   facts: ClusterFacts,
 ): UnfitNodesReason[] {
@@ -72,17 +72,22 @@ export function explainUnfitNodes(
   for (const { node, reasons } of unfit) {
     for (const reason of reasons) groups.set(reason, [...(groups.get(reason) ?? []), node]);
   }
-  const isUsable = accessesVolumesOf(pod.pod, facts);
+  const isUsable = accessesVolumesOf(podInfo.pod, facts);
   return [...groups]
     .toSorted(([, left], [, right]) => right.length - left.length)
     .map(([reason, nodes]) =>
       reason === VOLUME_NODE_AFFINITY_MISMATCH
         ? {
             text: `${namesOf(nodes)} cannot access its volume, which is on another node`,
-            remedy: unreachableVolumeRemedy(pod.pod, facts),
+            remedy: unreachableVolumeRemedy(podInfo.pod, facts),
           }
-        : ((reason === NOTHING_TO_BIND ? explainMissingVolumes(pod, nodes, facts) : undefined) ??
-          explainGroup(pod, reason, { nodes, usable: nodes.find(({ node }) => isUsable(node)) })),
+        : ((reason === NOTHING_TO_BIND
+            ? explainMissingVolumes(podInfo, nodes, facts)
+            : undefined) ??
+          explainGroup(podInfo, reason, {
+            nodes,
+            usable: nodes.find(({ node }) => isUsable(node)),
+          })),
     );
 }
 

@@ -44,22 +44,20 @@ function deletionsIn(pod: ContainerInVersion) {
       ? `${place.volume}:${place.path.replace(/\/?$/, '/')}`
       : [];
   };
-  const directories = containers.flatMap((container) => {
-    const settings = [
-      ...dataPathsOf(container.container, container.workload, container.application),
-    ];
+  const directories = containers.flatMap((located) => {
+    const settings = [...dataPathsOf(located.container, located.workload, located.application)];
     const paths = [
       ...settings.flatMap(([name, path]) => (isDataSetting(name) ? path : [])),
-      ...(container.container.volumeMounts ?? []).map(({ mountPath }) => mountPath),
+      ...(located.container.volumeMounts ?? []).map(({ mountPath }) => mountPath),
     ];
-    return paths.flatMap((path) => placeOn(container, path));
+    return paths.flatMap((path) => placeOn(located, path));
   });
-  return containers.flatMap((container) =>
-    removedPaths(container).flatMap((path) =>
-      [placeOn(container, path)]
+  return containers.flatMap((located) =>
+    removedPaths(located).flatMap((path) =>
+      [placeOn(located, path)]
         .flat()
         .filter((place) => directories.some((directory) => directory.startsWith(place)))
-        .map((place) => ({ place, path, container: container.container.name })),
+        .map((place) => ({ place, path, container: located.container.name })),
     ),
   );
 }

@@ -63,12 +63,12 @@ export async function runGenerator(generator: JsonObject, context: GeneratorCont
     Object.keys(mappingAt(fields, 'values')).length > 0 &&
     (await context.fill(
       { values: mappingAt(fields, 'values') },
-      generated.map((parameters) => mergeHelmValues(parameters.parameters, context.outer ?? {})),
+      generated.map((entry) => mergeHelmValues(entry.parameters, context.outer ?? {})),
     ));
   return generated
-    .map((parameters, index) => {
+    .map((entry, index) => {
       const own = values && asParameters(mappingAt(values[index]), context);
-      return { ...parameters, parameters: { ...parameters.parameters, ...own } };
+      return { ...entry, parameters: { ...entry.parameters, ...own } };
     })
     .filter(({ parameters }) => selects(generator['selector'], flattened(parameters)));
 }
