@@ -61,13 +61,13 @@ const SPREADING = new Set([
 ]);
 
 /** Revises the steps of a member's reason, if an updated member fails. */
-export function withoutSpreading(reason: Reason, snapshot: Snapshot, facts: ClusterFacts): Reason {
+export function withoutSpreading(wait: Reason, snapshot: Snapshot, facts: ClusterFacts): Reason {
   const failing = failingMemberOf(snapshot);
-  if (!failing) return reason;
-  if (reason.reason === 'MemberVerifies' && !reason.byItself)
-    return { ...reason, opens: [...reason.opens, ...rollbackSteps(snapshot, facts)] };
-  const isLastResort = reason.reason === 'RepelledByOldPod' && failing.mayLackPeers;
-  if (!SPREADING.has(reason.reason) || isLastResort) return reason;
+  if (!failing) return wait;
+  if (wait.reason === 'MemberVerifies' && !wait.byItself)
+    return { ...wait, opens: [...wait.opens, ...rollbackSteps(snapshot, facts)] };
+  const isLastResort = wait.reason === 'RepelledByOldPod' && failing.mayLackPeers;
+  if (!SPREADING.has(wait.reason) || isLastResort) return wait;
   const how = `update no further member while ${failing.text}`;
-  return { ...reason, opens: [{ how, commands: [] }, ...rollbackSteps(snapshot, facts)] };
+  return { ...wait, opens: [{ how, commands: [] }, ...rollbackSteps(snapshot, facts)] };
 }
