@@ -4,7 +4,8 @@ import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { groupKindOf } from '../lint/plan/object-names.ts';
 import { stopLossesOf } from '../stops/plan/stop-losses.ts';
-import { examineStops, readDatabasePods, reviewStops } from '../stops/review-stops.ts';
+import { readDataOutside } from '../stops/read-databases.ts';
+import { examineStops, readDatabasePods } from '../stops/review-stops.ts';
 import { fatesAfterDeletion } from './plan/claim-fates.ts';
 import { reviewData, uncheckedText, type DataReview } from './review-data.ts';
 
@@ -30,8 +31,8 @@ export async function reviewDeletion(
     const ofPods = stopLossesOf(await examineStops(cluster, pods));
     const warnings = [...ofPods.warnings];
     for (const workload of orphans ? [] : targets) {
-      const { losses } = await reviewStops(client, await readDatabasePods(client, workload));
-      warnings.push(...losses);
+      const found = await readDataOutside(client, await readDatabasePods(client, workload));
+      warnings.push(...stopLossesOf(found, 'delete').warnings);
     }
     return { ...review, risks: [...review.risks, ...ofPods.losses], warnings };
   } catch (error) {

@@ -13,13 +13,8 @@ import { serversOfPod } from '../catalog/plan/data/servers.ts';
 import { workloadOf } from '../catalog/plan/data/workload.ts';
 import { confirmFindings } from './confirm-findings.ts';
 import type { PodWithDataOutside } from './plan/finding-states.ts';
-import { stopLossesOf, type StopLosses } from './plan/stop-losses.ts';
+import { stopLossesOf } from './plan/stop-losses.ts';
 import { readDataOutside } from './read-databases.ts';
-
-/** Judges only the manifests, and so creates no pod. */
-export async function reviewStops(client: Client, stopped: readonly Pod[]): Promise<StopLosses> {
-  return stopLossesOf(await readDataOutside(client, stopped));
-}
 
 /** Like `readDataOutside`, but looks at the PVCs if the command would otherwise have to ask. */
 export async function examineStops(

@@ -36,6 +36,7 @@ test('accepting a certain finding silences the warnings, and allows no stop', ()
   expect(actionsOn({ ...findingOf(RUNNING, 'absent'), isAccepted: true })).toEqual({
     stop: 'ask',
     edit: 'ask',
+    delete: 'warn',
     move: 'refuse',
     why: 'none',
     backup: 'none',

@@ -50,6 +50,8 @@ interface Actions {
   readonly stop: 'none' | 'warn' | 'ask';
   /** A change that stops pods, such as `apply` or `scale`. It leaves a guess to `lint`. */
   readonly edit: 'none' | 'ask';
+  /** Deleting a whole workload. It never looks. */
+  readonly delete: 'none' | 'warn';
   /** It looks whenever the pod has files to lose, except in a dry run. */
   readonly move: 'none' | 'warn' | 'refuse';
   /** It never looks. */
@@ -68,13 +70,13 @@ interface Actions {
 
 // prettier-ignore
 const ACTIONS: Record<FindingState, Actions> = {
-  overruled: { stop: 'none', edit: 'none', move: 'none',   why: 'none', backup: 'none',    downtime: 'as-usual' },
-  dismissed: { stop: 'none', edit: 'none', move: 'none',   why: 'none', backup: 'none',    downtime: 'if-files' },
-  down:      { stop: 'none', edit: 'none', move: 'none',   why: 'warn', backup: 'note',    downtime: 'if-files' },
-  guessed:   { stop: 'warn', edit: 'none', move: 'warn',   why: 'warn', backup: 'note',    downtime: 'if-files' },
-  accepted:  { stop: 'ask',  edit: 'ask',  move: 'refuse', why: 'none', backup: 'none',    downtime: 'never' },
-  certain:   { stop: 'ask',  edit: 'ask',  move: 'refuse', why: 'warn', backup: 'note',    downtime: 'never' },
-  proven:    { stop: 'ask',  edit: 'ask',  move: 'refuse', why: 'warn', backup: 'partial', downtime: 'never' },
+  overruled: { stop: 'none', edit: 'none', delete: 'none', move: 'none',   why: 'none', backup: 'none',    downtime: 'as-usual' },
+  dismissed: { stop: 'none', edit: 'none', delete: 'none', move: 'none',   why: 'none', backup: 'none',    downtime: 'if-files' },
+  down:      { stop: 'none', edit: 'none', delete: 'none', move: 'none',   why: 'warn', backup: 'note',    downtime: 'if-files' },
+  guessed:   { stop: 'warn', edit: 'none', delete: 'none', move: 'warn',   why: 'warn', backup: 'note',    downtime: 'if-files' },
+  accepted:  { stop: 'ask',  edit: 'ask',  delete: 'warn', move: 'refuse', why: 'none', backup: 'none',    downtime: 'never' },
+  certain:   { stop: 'ask',  edit: 'ask',  delete: 'warn', move: 'refuse', why: 'warn', backup: 'note',    downtime: 'never' },
+  proven:    { stop: 'ask',  edit: 'ask',  delete: 'warn', move: 'refuse', why: 'warn', backup: 'partial', downtime: 'never' },
 };
 
 export const actionsOn = (finding: PodWithDataOutside): Actions => ACTIONS[stateOf(finding)];

@@ -6,7 +6,7 @@ import { locationText } from '../../catalog/plan/data/data-outside.ts';
 import { actionsOn, type PodWithDataOutside } from './finding-states.ts';
 import { lossOnStop } from './lost-data.ts';
 
-export interface StopLosses {
+interface StopLosses {
   /** What the user has to confirm. */
   readonly losses: readonly string[];
   /** The losses that need no confirmation. */
@@ -22,7 +22,7 @@ export const basisText = ({ look }: PodWithDataOutside) =>
 
 export function stopLossesOf(
   found: readonly PodWithDataOutside[],
-  command: 'stop' | 'edit' | 'move' = 'stop',
+  command: 'stop' | 'edit' | 'delete' | 'move' = 'stop',
 ): StopLosses {
   const alike = new Map<string, PodWithDataOutside[]>();
   for (const finding of found) {
