@@ -83,12 +83,13 @@ export async function runSchedule(
 
 function historyOf({ setting, events }: Run, startMs: number): History {
   const { name, schedule, layout, installer, options } = setting;
+  const { workload: choice } = options;
   return {
     format: HISTORY_FORMAT,
     name,
     schedule,
     isFromPrevious: installer === options.previous,
-    comparesFiles: options.workload.workload !== 'none',
+    comparesFiles: choice.workload !== 'none',
     layout,
     limits: options.limits,
     durationMs: systemClock.now() - startMs,
