@@ -48,7 +48,7 @@ export function stateOf(finding: PodWithDataOutside): FindingState {
 interface Actions {
   /** Deleting a pod, and a restore in place. They look only if they would otherwise ask. */
   readonly stop: 'none' | 'warn' | 'ask';
-  /** A change that stops pods, such as `apply` or `scale`. It leaves a guess to `lint`. */
+  /** A change such as `apply` or `scale`. It looks before it asks, and leaves a guess to `lint`. */
   readonly edit: 'none' | 'ask';
   /** Deleting a whole workload. It never looks. */
   readonly delete: 'none' | 'warn';
