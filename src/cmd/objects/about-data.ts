@@ -7,6 +7,8 @@ import { append } from '../../core/base/pure/lists.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
+import type { ChangeReview } from '../../tools/apply/review-change.ts';
+import { truncatedListText } from '../../tools/explain/plan/reason.ts';
 import type { DataReview } from '../../tools/objects/review-data.ts';
 import { DATA_NOT_ON_PVC_TAG } from '../../tools/stops/plan/stop-losses.ts';
 import { terminalConfirmation } from '../confirm.ts';
@@ -52,5 +54,17 @@ export function printKeptClaims(
     const deletion = commandOf('ordinal', 'delete', 'pvc', ...names, '-n', namespaceOf(first));
     const writer = commandWriter({ ...options, context: context ?? options.context });
     printNote(`  ${writer.command(deletion)}`);
+  }
+}
+
+/** The quorum may need a member whose removal waits, so no PVC is offered for deletion then. */
+export function printOutlookOfScaling(review: ChangeReview, options: ClusterOptions): void {
+  const held = review.forecasts.filter(({ rollout }) => rollout?.waitingRemovals);
+  if (held.length === 0) return printKeptClaims(review, options);
+  for (const { object, namespace = '', rollout } of held) {
+    const members = truncatedListText(rollout?.waitingRemovals ?? []);
+    const why = commandOf('ordinal', 'why', object.toLowerCase(), '-n', namespace);
+    printNote(`The scale-down waits to remove ${members}. To see what it waits for:`);
+    printNote(`  ${commandWriter(options).command(why)}`);
   }
 }

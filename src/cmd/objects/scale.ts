@@ -18,7 +18,7 @@ import {
 } from '../../tools/objects/select-objects.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import { reachCluster } from '../reach-cluster.ts';
-import { confirmRisks, printKeptClaims, type DataLossOptions } from './about-data.ts';
+import { confirmRisks, type DataLossOptions, printOutlookOfScaling } from './about-data.ts';
 import { printLine, reportRefusal } from './output.ts';
 
 export interface ScaleOptions extends DataLossOptions {
@@ -44,7 +44,7 @@ export async function scale(words: readonly string[], options: ScaleOptions): Pr
     await scaleObject(client.resource(resource), namespacedName(object), options.replicas);
     await printLine(`${qualifiedKind(resource)}/${nameOf(object)} scaled`);
   }
-  printKeptClaims(review, options);
+  printOutlookOfScaling(review, options);
 }
 
 async function changeOf(
