@@ -19,7 +19,7 @@ import { explainWait, rangeOf } from '../sets/explain-gate.ts';
 import { isLeavingWait, stepsForFailingLeave } from '../sets/explain-leaving.ts';
 import { explainTemplateReverts } from '../sets/outdated-pods.ts';
 import { hasNewTemplate } from '../sets/replacement.ts';
-import { failingRevisions } from './failing-revisions.ts';
+import { failingRevisions, type RevisionFailure } from './failing-revisions.ts';
 import { isBrokenByTemplate, lacksVolume, missingConfigOf } from './missing-config.ts';
 import { timingsOf } from './pod-timings.ts';
 import { simulateRollout } from './simulate-rollout.ts';
@@ -100,6 +100,10 @@ export function rolloutOf(
   const grace = set.spec?.template.spec?.terminationGracePeriodSeconds ?? 30;
   const timings = timingsOf(known, grace, facts);
   const broken = pods.filter((pod) => isBrokenByTemplate(pod, facts));
+  const failing = failingRevisions(
+    snapshot,
+    broken.filter((pod) => pod.spec?.nodeName && !missingConfigOf(pod, facts)),
+  );
   const seen = simulateRollout(snapshot, {
     timings,
     obstacles: {
@@ -107,10 +111,7 @@ export function rolloutOf(
       placement: createSchedulingSimulator(facts),
       missingConfigOf: (pod) => missingConfigOf(pod, facts),
       lacksVolume: (pod) => lacksVolume(pod, facts),
-      failing: failingRevisions(
-        snapshot,
-        broken.filter((pod) => pod.spec?.nodeName && !missingConfigOf(pod, facts)),
-      ),
+      failing,
     },
     canGrow: (claim) => canGrow(claim, facts),
     isQuick,
@@ -152,7 +153,7 @@ export function rolloutOf(
       // template would be wrong, so it is omitted.
       ...seen.waits
         .filter(({ gate }) => gate !== 'Partition' || reverts.size === 0)
-        .flatMap((wait) => heldBack(snapshot, wait)),
+        .flatMap((wait) => heldBack(snapshot, wait, failing)),
     ],
   };
   return { rollout, recovered: seen.recovered };
@@ -236,10 +237,21 @@ const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll', 
 /**
  * Explains the members that keep the old template because the set's spec holds back their update.
  */
-function heldBack(snapshot: Snapshot, wait: Wait): Step[] {
+function heldBack(
+  snapshot: Snapshot,
+  wait: Wait,
+  failing: ReadonlyMap<string, RevisionFailure>,
+): Step[] {
   if (!wait.ordinals || !HOLDS.includes(wait.gate)) return [];
   const reason = explainWait(snapshot, wait);
   const who = rangeText(snapshot.set, wait.ordinals);
+  if (wait.gate === 'Partition' && failing.has(nameOf(snapshot.revisions.update)))
+    return [
+      {
+        how: `${who}: ${reason?.message}; do not lower it while the new template fails`,
+        commands: [],
+      },
+    ];
   const commands = (reason?.opens ?? []).flatMap((step) => step.commands);
   return [{ how: `${who}: ${reason?.message}`, commands }];
 }
