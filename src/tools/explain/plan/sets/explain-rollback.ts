@@ -2,12 +2,15 @@
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { helmReleaseOf } from '../../../../core/api/meta/helm-release.ts';
+import { matches } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
+import { revisionOf, ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { templateAtRevision } from '../../../../statefulset/controller/plan/revisions.ts';
+import { recordedFailure } from '../../../../statefulset/controller/plan/rollout/revision-failure.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { parseImage } from '../../../catalog/plan/image.ts';
 import { kubectl, rolloutCommand, objectArguments } from '../command.ts';
@@ -51,7 +54,8 @@ export function explainRollback(
     return claim && createdMs(claim) + CREATION_MS <= createdMs(pod);
   });
   const newer = crashed && newerVersion(pod, crashed.name, snapshot);
-  if (!newer || used === undefined) return undefined;
+  if (!newer || used === undefined || wasNeverReached(pod, newer.revision, snapshot))
+    return undefined;
   const rollback: Reason = {
     reason: 'DataOfNewerVersion',
     message: `it has crashed since a rollback: the volume of PVC ${used} was used by a newer version (${newer.name}), which may have converted the data`,
@@ -65,6 +69,20 @@ export function explainRollback(
       .map(({ commands }) => ({ how: 'see the logs:', commands })),
   });
   return [...reasons.map((reason) => (isCrash(reason) ? onlyLogs(reason) : reason)), rollback];
+}
+
+/**
+ * A member that is updated earlier still has its pod from before that revision. A lost pod of a
+ * StatefulSet gets the revision out of turn, unless a partition keeps it.
+ */
+function wasNeverReached(pod: Pod, revision: ControllerRevision, { set, pods }: Snapshot): boolean {
+  const ordinal = ordinalOf(pod) ?? 0;
+  const { partition = 0, group } = set.spec?.updateStrategy?.rollingUpdate ?? {};
+  if (group || (set.kind !== 'OrdinalSet' && ordinal >= partition)) return false;
+  const leader = parsedSelector(set.spec?.leader?.selector);
+  const comesEarlier = (other: Pod) =>
+    (ordinalOf(other) ?? 0) > ordinal && !(leader && matches(leader, other.metadata.labels));
+  return pods.some((other) => comesEarlier(other) && createdMs(other) < createdMs(revision));
 }
 
 /**
@@ -101,7 +119,7 @@ function compareTags(left: string | undefined, right: string | undefined): numbe
   return a.localeCompare(b, 'en', { numeric: true });
 }
 
-function forwardStep(pod: Pod, { revision }: ControllerRevision, snapshot: Snapshot): Step {
+function forwardStep(pod: Pod, newer: ControllerRevision, snapshot: Snapshot): Step {
   const { set } = snapshot;
   const deletion = needsDeletion(pod, snapshot) ? [kubectl('delete', pod)] : [];
   const how = 'go forward to that version again, which keeps the data';
@@ -112,7 +130,9 @@ function forwardStep(pod: Pod, { revision }: ControllerRevision, snapshot: Snaps
     ? `the Helm release ${release}`
     : owner && `${owner.kind.toLowerCase()}/${owner.name}`;
   if (source === undefined) {
-    const undo = rolloutCommand('undo', set, `--to-revision=${revision}`);
+    const needsConsent = set.kind !== 'StatefulSet' && recordedFailure(newer) !== undefined;
+    const consent = needsConsent ? ['--allow-failed'] : [];
+    const undo = rolloutCommand('undo', set, `--to-revision=${newer.revision}`, ...consent);
     return { how: `${how}:`, commands: [undo, ...deletion] };
   }
   const then = deletion.length > 0 ? ', and then delete the pod:' : '';
