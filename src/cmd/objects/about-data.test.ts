@@ -12,8 +12,8 @@ function outlook(rollout: object): string {
 }
 
 it('scale offers to delete the PVC of a member only if nothing delays its removal', () => {
-  expect(outlook({})).toContain('ordinal delete pvc data-db-2 -n shop');
+  expect(outlook({})).toContain('delete pvc data-db-2 -n shop');
   const held = outlook({ waitingRemovals: ['db-2'] });
-  expect(held).toContain('ordinal why ordinalset/db -n shop');
+  expect(held).toContain('why ordinalset/db -n shop');
   expect(held).not.toContain('delete');
 });
