@@ -94,6 +94,7 @@ describe.skipIf(!hasGnuTar)('one deleted object', () => {
       expect((await existing())?.state).toBe(
         'exists, and differs from the backup in data.password',
       );
+      expect((await existing())?.advice).toMatch(/delete secret\/login .*--cascade=orphan/);
       expect(((await app.site.get(SECRET)) as Secret).data).toEqual({ password: btoa('second') });
       await app.remove(owned);
       expect(await app.restore({ set: 'cm/generated' })).toMatch(

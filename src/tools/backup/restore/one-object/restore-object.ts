@@ -133,6 +133,8 @@ function adviceToReplace({ backup, object }: StoredObject, options: RestoreOptio
     groupKindOf(object) === 'apiextensions.k8s.io/CustomResourceDefinition';
   if (mayHoldData)
     return `${place}. Apply it from there, because deleting a ${object.kind} can delete data`;
-  const remove = commandOf('kubectl', 'delete', wordOf(object), ...namespaceArguments(object));
+  // Any object may own a PVC.
+  const target = [wordOf(object), ...namespaceArguments(object)];
+  const remove = commandOf('kubectl', 'delete', ...target, '--cascade=orphan');
   return `${place}. To replace the present one, which is then lost, run ${quoted(remove, commandFor({ backup, options }, object))}`;
 }
