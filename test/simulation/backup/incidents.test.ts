@@ -268,3 +268,21 @@ test.skipIf(!hasGnuTar)(
       expect(files()).toEqual(['db.tar']);
     }),
 );
+
+test.skipIf(!hasGnuTar)('a restore names the last backup after which the members were ready', () =>
+  play(async (app) => {
+    const restored = async () => {
+      return await app.run(({ cluster, work }) =>
+        previewRestore(cluster, { from: app.location, set: 'sts/db', ...work }),
+      );
+    };
+    await app.start();
+    await app.backUp();
+    expect(await restored()).not.toContain('were not ready');
+    const status = { conditions: [{ type: 'Ready', status: 'False' }] };
+    await app.site.patch(addressOf('Pod', 'db-0'), { status }, '/status');
+    await app.backUp();
+    const [good, bad] = backupsOf(app);
+    expect(await restored()).toMatch(new RegExp(`not ready after the backup ${bad}.* ${good}`));
+  }),
+);

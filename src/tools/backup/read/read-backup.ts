@@ -46,6 +46,7 @@ import {
   lastBackup,
   type BackupChoiceOptions,
 } from '../retention/last-backup.ts';
+import { unreadyWarning } from '../retention/last-ready.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { refuseSeveralClusters } from '../retention/several-clusters.ts';
 import type { OpenedLocation } from '../storage/open-location.ts';
@@ -115,6 +116,11 @@ export async function readBackup(
       options.warn?.(
         `warning: in ${name}, ${historyBreakText(historyBreak, all)}; name that held backup for the earlier data`,
       );
+  }
+  if (backup === undefined && !options.isRehearsal && info.unready?.length) {
+    const all = await describeRelatedBackups(place, backupScopeOf(name), await place.list());
+    const warning = unreadyWarning({ name, info }, all, scope);
+    if (warning) options.warn?.(warning);
   }
   const read = await readerOf(place, { ...description, name }, options);
   const suffix = isEncrypted(info) ? ENCRYPTED_SUFFIX : '';

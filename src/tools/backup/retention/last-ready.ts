@@ -1,7 +1,13 @@
 // Which backups stay because members were not ready after a newer one, whose configuration may
 // therefore not start. Pure.
 import { isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
-import type { BackupInfo } from '../format/backup-format.ts';
+import {
+  type BackupInfo,
+  backupScopeOf,
+  namespaceScope,
+  namespaceIn,
+} from '../format/backup-format.ts';
+import { clusterOriginOf, recordedIdentity } from '../format/cluster-id.ts';
 import { isCutShort } from '../format/partial.ts';
 import { backupViewsWithScope } from '../format/scope-view.ts';
 
@@ -30,3 +36,26 @@ const lastOf = (ready: readonly DescribedBackup[], members: string): [string, st
   [ready.at(-1), ready.findLast(isUsableBackup)].flatMap((backup) =>
     backup ? [[backup.name, members]] : [],
   );
+
+/** For a restore of `scope` that has chosen a backup. Undefined unless an earlier may be better. */
+export function unreadyWarning(
+  { name, info }: { readonly name: string; readonly info: BackupInfo },
+  all: readonly DescribedBackup[],
+  scope = backupScopeOf(name),
+): string | undefined {
+  const isWanted = (workload: string) =>
+    [workload, namespaceScope(namespaceIn(workload)), backupScopeOf(name)].includes(scope);
+  const [workload] = info.unready?.filter(isWanted) ?? [];
+  if (workload === undefined) return undefined;
+  const ready = backupViewsWithScope(all, workload).findLast(
+    (other) =>
+      other.name < name &&
+      isUsableBackup(other) &&
+      clusterOriginOf(other.info, recordedIdentity(info)) !== 'other' &&
+      !other.info?.unready?.includes(workload),
+  );
+  return (
+    ready &&
+    `warning: members of ${workload} were not ready after the backup ${name}. If they do not start, name the backup ${ready.name}, after which they were ready`
+  );
+}
