@@ -1,6 +1,7 @@
 // When a backup is partial: it is if it has any of the entries below, and for no other reason.
-// Excluded namespaces, PVCs and paths, unbound PVCs, and notes or warnings do not make it partial.
-// A failure of the location, a lost connection or an expired login ends the backup instead.
+// Notes, warnings and a stopped member that does not return do not make it partial. Neither do
+// exclusions or unbound PVCs, unless an unfinished restore is going to write such a PVC.
+// A full target, a lost connection or an expired login ends the backup instead.
 // left-out.ts reads the texts of `what`, also those of earlier versions, so they cannot change.
 import type { BackupInfo, LeftOutItem } from './backup-format.ts';
 
@@ -44,9 +45,9 @@ export const missingData = {
   /** The PVC has lost its volume, or is being deleted. */
   unusable: (claim: string, reason: string) => entry(`data of PVC ${claim}`, reason),
   /**
-   * The copy has failed: a snapshot, a helper pod, a hook or a stop has failed, the PVC was
-   * replaced or is being restored, or its exclusions are invalid. Only the backup of a namespace or
-   * a cluster continues after that. Any other backup fails instead.
+   * The copy has failed: a snapshot, a helper pod, tar, restic, a hook or a stop has failed, the
+   * PVC was replaced or is being restored, or its exclusions are invalid. Only the backup of a
+   * namespace or a cluster continues after that. Any other backup fails instead.
    */
   failed: (claim: string, reason: string) => entry(`data of PVC ${claim}`, reason),
   /** A member that the backup had stopped did not return, so it has stopped no further one. */
@@ -54,7 +55,10 @@ export const missingData = {
     ...entry(`data of PVC ${claim}`, reason),
     isCutShort: true,
   }),
-  /** The files changed while they were copied under a running pod. The copy is stored. */
+  /**
+   * Files changed while restic copied them under a running pod. The copy is stored. tar instead
+   * fails if a file changes while it is being read, and otherwise only gets a warning.
+   */
   consistency: (claim: string, reason: string) =>
     entry(`a consistent copy of PVC ${claim}`, reason),
   /** restic could not read all files. The others are stored. */

@@ -1,9 +1,10 @@
 // When a backup stops a pod. It never does without `--without-snapshots` or `--allow-downtime`.
 // With them, `claimsWithDowntime` says which PVCs are concerned. Their pods are stopped unless
 // `copyMember`, `copyOtherWorkload` or `copyIfEmpty` copies them while they run, or refuses.
-// `refuseUnstoppable` is asked first for each member, and `refuseLossOfData` last for each pod.
-// A stop is an eviction, so it waits for quorums and PodDisruptionBudgets. After a member has
-// failed to return, no other member of its application is stopped.
+// `refuseUnstoppable` is asked first, and one such member keeps its whole application from being
+// copied. `refuseLossOfData` is asked last. A stop is an eviction, so it obeys quorums and
+// PodDisruptionBudgets. If a member that was ready does not return, its copy is kept, the result
+// lists it in `down`, and no other member of its application is stopped.
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod, PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
@@ -51,8 +52,8 @@ export interface DowntimeOptions {
 }
 
 /**
- * `--without-snapshots` concerns all PVCs. `--allow-downtime` concerns those of each application
- * that has a PVC without a snapshot class.
+ * `--without-snapshots` concerns all PVCs whose data is stored. `--allow-downtime` concerns those
+ * of each application that has a PVC without a snapshot class.
  */
 export async function claimsWithDowntime(
   {
@@ -150,7 +151,7 @@ export async function copyMember(
 /**
  * Of the other workloads, only Deployments are stopped, if nothing else writes to their PVCs and
  * they have no `nodeName`. They stop only if files change during an attempt to copy them while
- * they run.
+ * they run, or if that cannot be seen: on a raw volume, or one that cannot be mounted twice.
  */
 export async function copyOtherWorkload(
   cluster: OpenCluster,
@@ -186,6 +187,7 @@ async function stopUnlessEmpty(
  * Copies volumes without a file while their pods run, because a stop would gain nothing, and would
  * erase data that is elsewhere. Returns false, and stores nothing, unless they stay empty. A
  * program that may write its first file when it stops, such as Redis, is stopped all the same.
+ * So is a pod whose volumes cannot be mounted twice, because nothing can look at them.
  */
 async function copyIfEmpty(
   helper: Shell,
