@@ -247,3 +247,23 @@ test.skipIf(!hasGnuTar).for<[string, boolean]>([
     ]);
   }),
 );
+
+test.skipIf(!hasGnuTar)(
+  'a server that is down does not hide a second one that a stop would erase',
+  () =>
+    play(async (app) => {
+      const [first] = containersOf('postgres:17');
+      await app.start({ pod: { containers: [first, { ...first, name: 'second' }] } });
+      const { status } = (await app.site.get(POD)) as Pod;
+      const [shown] = status!.containerStatuses!;
+      const containerStatuses = [
+        { ...shown, name: first!.name, state: { waiting: { reason: 'CrashLoopBackOff' } } },
+        { ...shown, name: 'second', state: { running: { startedAt: '2020-01-01T00:00:00Z' } } },
+      ];
+      await app.site.patch(POD, { status: { containerStatuses } }, '/status');
+      await app.write('not a file of the database');
+      const before = await uidOfPod(app);
+      expect(await backUp(app, STOPPING)).toMatch(/^ok/);
+      expect(await uidOfPod(app)).toBe(before);
+    }),
+);

@@ -65,7 +65,7 @@ export async function examineDatabases(
     const findings = (await readDataOutside(cluster.client, [pod]))
       .map((finding) => ({ ...finding, look: looks.get(serverKey(finding)) }))
       .filter((finding) => actionsOn(finding).downtime !== 'as-usual');
-    return findings.find(({ outside }) => outside.isCertain) ?? findings[0];
+    return findings.find((finding) => actionsOn(finding).downtime === 'never') ?? findings[0];
   };
   const describe = (user: ClaimUser, pod: Pod) => ({
     ...workloadOfUser(user, pod, objects),
