@@ -78,11 +78,14 @@ export function errorText(error: unknown): string {
 
 /** Commander's own errors. It prints a suggestion in parentheses on a second line. */
 function formatUsageErrors(command: Command): void {
+  // A command may add an answer of its own to the error.
+  const own = { ...command.configureOutput() };
   command.configureOutput({
-    outputError(text, write) {
-      const [, cause = '', remedy] = /^(.*?)(?:\n\((.*)\))?\n?$/s.exec(text) ?? [];
-      write(process.stderr.isTTY ? messageText({ cause, remedy }) : text);
-    },
+    outputError: (error, write) =>
+      own.outputError?.(error, (text) => {
+        const [, cause = '', remedy] = /^(.*?)(?:\n\((.*)\))?\n?$/s.exec(text) ?? [];
+        write(process.stderr.isTTY ? messageText({ cause, remedy }) : text);
+      }),
   });
   for (const subcommand of command.commands) formatUsageErrors(subcommand);
 }
