@@ -6,7 +6,7 @@ import type {
   PodDisruptionBudget,
 } from '../../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { nameOf, controllerOf, isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
@@ -21,11 +21,13 @@ import { isSurgeMember, ordinalOf } from '../../../../statefulset/controller/pla
 import { planReleasedClaims } from '../../../../statefulset/controller/plan/leader/removed-members.ts';
 import { leaveFailure } from '../../../../statefulset/controller/plan/membership/leave.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
+import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import type {
   Action,
   Plan,
   Snapshot,
   Wait,
+  ClaimChanges,
 } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { finishStatus } from '../../../../statefulset/controller/plan/status.ts';
 import type { Reason } from '../reason.ts';
@@ -327,7 +329,7 @@ class World {
       }
       case 'repair-claims':
       case 'update-claims':
-        return claims.write(action.claims);
+        return !this.#onlyPostponesDeletion(action.claims) && claims.write(action.claims);
       case 'grow-claims':
         return claims.grow(action.claims.update.filter((claim) => this.#canGrow?.(claim) ?? true));
       case 'delete-claim':
@@ -337,6 +339,19 @@ class World {
         claims.migrate(this.#set, action.migration);
         return true;
     }
+  }
+
+  /**
+   * OS-321: a removed member keeps its PVCs while no other one works, but only until a leader does.
+   * The simulation has no leader, so it would keep them for good.
+   */
+  #onlyPostponesDeletion({ podName, update }: ClaimChanges): boolean {
+    const set = this.#set;
+    const pod = this.#pods.list.find((candidate) => nameOf(candidate) === podName);
+    if (!this.#start.leader || !pod || !isTerminating(pod)) return false;
+    const isRemoved = !desiredOrdinals(set).isMember(ordinalOf(pod));
+    const isDisowned = update.every((claim) => controllerOf(claim)?.uid !== uidOf(pod));
+    return isRemoved && isDisowned && retentionPolicy(set).whenScaled === 'Delete';
   }
 
   #available(): number {

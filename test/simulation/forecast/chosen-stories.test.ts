@@ -1,5 +1,5 @@
-// Stories about the PVCs of surge members. They are written out, because a seed changes its meaning
-// when stories are added.
+// Stories about announced PVCs. They are written out, because a seed changes its meaning when
+// stories are added.
 import { expect, test } from 'vitest';
 import { compareStory } from './compare.ts';
 import type { Action, Settings } from './stories.ts';
@@ -45,4 +45,16 @@ test("a surge member's new PVC gets no question, although an earlier member had 
   const comparison = await compareStory({ state: 'stuck', before, change }, 1);
   // db-1 is removed, and then returns as the surge member with a temporary PVC.
   expect(comparison).toMatchObject({ deletions: 3, aboutData: [] });
+});
+
+test('a PVC whose deletion waits for a leader is announced', async () => {
+  const withLeader = { leaves: true, hasLeader: true, hasQuorum: true, isParallel: true };
+  const edits = applies(
+    { ...withLeader, surges: false, replicas: 2 },
+    { version: 2 },
+    { replicas: 1 },
+  );
+  const before = edits.toSpliced(2, 0, { does: 'fail to leave' });
+  const story = { state: 'scaling down', before, change: { does: 'undo' } } as const;
+  expect(await compareStory(story, 2027054272)).toMatchObject({ deletions: 1, aboutData: [] });
 });
