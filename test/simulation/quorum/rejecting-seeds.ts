@@ -8,7 +8,7 @@ export const REJECTING_SEEDS: readonly RejectingSeed[] = [
   ['deadline-is-not-awaited', 49, 'crashesDoNotSpread'],
   ['holds-end-despite-quorum', 43167, 'crashesDoNotSpread', [0, 4, 13]],
   ['without-min-available', 11, 'noHarm'],
-  ['all-down-members-together', 20, 'waitingIsNoFault'],
+  ['all-down-members-together', 71280027, 'waitingIsNoFault'],
   ['without-os-323', 3100, 'noHarm'],
   ['without-os-323', 6300, 'noHarm'],
 ];
