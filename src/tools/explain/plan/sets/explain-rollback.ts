@@ -146,7 +146,7 @@ function restoreStep(set: AnySet): Step {
     ? { ...set, kind: owner.kind, metadata: { ...set.metadata, name: owner.name } }
     : set;
   return {
-    how: 'or restore a backup in SOURCE from before the upgrade; all members are down meanwhile, and lose what was written since:',
+    how: 'or restore a backup from before the upgrade, as SOURCE/NAME if SOURCE has later ones; all members are down meanwhile, and lose what was written since:',
     commands: [
       {
         program: 'ordinal',
