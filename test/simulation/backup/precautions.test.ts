@@ -206,6 +206,16 @@ const ROWS: readonly Row[] = [
     outcome: reportOf('StatefulSet default/db has db:2, but had db:1 in the backup'),
   },
   {
+    title: 'members that a rollback has not reached are warned of',
+    production: { kind: 'OrdinalSet' },
+    afterBackup: async (app) => {
+      await app.edit({ template: { spec: running('db:2').pod } });
+      await app.edit({ paused: true, template: { spec: running('db:1').pod } });
+    },
+    options: IN_PLACE,
+    outcome: reportOf('the rollback of OrdinalSet default/db has not reached db-0'),
+  },
+  {
     title: 'a PVC that returns without its data source is warned of',
     production: { isShared: true },
     beforeBackup: ({ site }) => {

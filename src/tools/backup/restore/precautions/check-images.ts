@@ -57,7 +57,11 @@ function upgradedWorkloads(
 }
 
 /** Also those without a PVC, because a database is usually migrated by its client. */
-function storedWorkloads({ backup, decision, selected }: CheckedRestore): KubernetesObject[] {
+export function storedWorkloads({
+  backup,
+  decision,
+  selected,
+}: CheckedRestore): KubernetesObject[] {
   const { subject } = decision.to;
   const near = backup.objects.filter((object) => namespaceOf(object) === subject?.namespace);
   const objects =

@@ -13,6 +13,7 @@ import { isForCopy, selectionOf } from '../plan/decide-restore.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 import { reportOwners } from '../report-owners.ts';
 import type { PrecautionOptions } from '../restore-options.ts';
+import { unfinishedRollbacks } from './await-rollback.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
 import { otherImages } from './check-images.ts';
 import { membersOfCopy } from './check-members.ts';
@@ -44,6 +45,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   activeOwners,
   fewerMembers,
   otherImages,
+  unfinishedRollbacks,
   lostDataSources,
   newerReleasedVolumes,
   databasesOutsideClaims,
