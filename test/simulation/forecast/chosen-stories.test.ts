@@ -54,7 +54,7 @@ test('a PVC whose deletion waits for a leader is announced', async () => {
     { version: 2 },
     { replicas: 1 },
   );
-  const before = edits.toSpliced(2, 0, { does: 'fail to leave' });
+  const before = [...edits.slice(0, 2), { does: 'fail to leave' } as const, ...edits.slice(2)];
   const story = { state: 'scaling down', before, change: { does: 'undo' } } as const;
   expect(await compareStory(story, 2027054272)).toMatchObject({ deletions: 1, aboutData: [] });
 });
