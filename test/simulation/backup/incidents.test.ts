@@ -14,6 +14,7 @@ import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
 import {
   addressOf,
   containersOf,
+  forbid,
   hasGnuTar,
   play,
   refusalWith,
@@ -284,5 +285,25 @@ test.skipIf(!hasGnuTar)('a restore names the last backup after which the members
     await app.backUp();
     const [good, bad] = backupsOf(app);
     expect(await restored()).toMatch(new RegExp(`not ready after the backup ${bad}.* ${good}`));
+  }),
+);
+
+test.skipIf(!hasGnuTar)('a restore in place says that it could not check a rollback', () =>
+  play(async (app) => {
+    const withImage = (image: string) => ({
+      template: { spec: { containers: containersOf(image) } },
+    });
+    await app.start({ kind: 'OrdinalSet' });
+    await app.backUp();
+    const preview = () =>
+      app.run(
+        ({ cluster, work }) =>
+          previewRestore(cluster, { from: app.location, set: 'oset/db', ...IN_PLACE, ...work }),
+        forbid(/controllerrevisions/),
+      );
+    expect(await preview()).toMatch(/^ok(?!.*was not checked)/s);
+    await app.edit(withImage('db:2'));
+    await app.edit({ paused: true, ...withImage('db:1') });
+    expect(await preview()).toMatch(/^ok.*was not checked whether members return/s);
   }),
 );

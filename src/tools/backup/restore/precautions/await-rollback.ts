@@ -39,7 +39,8 @@ export async function unfinishedRollbacks(restore: CheckedRestore): Promise<Conc
     if (set.spec?.updateStrategy?.type !== 'RollingUpdate' || hadOtherRevisions(set, restore))
       continue;
     const left = await awaitRollback(set, restore);
-    if (left.length > 0) concerns.push(concernOf(set, left));
+    if (!left) concerns.push(...uncheckedRollout(set));
+    else if (left.length > 0) concerns.push(concernOf(set, left));
   }
   return concerns;
 }
@@ -58,8 +59,11 @@ const crashes = (pod: Pod) =>
       !ready && (restartCount > 0 || !!state?.terminated?.exitCode),
   );
 
-/** Returns the members that still have other images when the rollback makes no more progress. */
-async function awaitRollback(set: AnySet, restore: CheckedRestore): Promise<string[]> {
+/**
+ * Returns the members that still have other images when the rollback makes no more progress.
+ * Undefined if the user may not list the revisions.
+ */
+async function awaitRollback(set: AnySet, restore: CheckedRestore): Promise<string[] | undefined> {
   const {
     cluster: { client },
     work,
@@ -67,7 +71,8 @@ async function awaitRollback(set: AnySet, restore: CheckedRestore): Promise<stri
   } = restore;
   const namespace = namespaceOf(set);
   const listing = listAll(client.resource(controllerRevisions), { namespace });
-  const revisions = (await listing.catch(ignoring(isForbidden)))?.items ?? [];
+  const revisions = (await listing.catch(ignoring(isForbidden)))?.items;
+  if (!revisions) return undefined;
   const others = revisions
     .filter((revision) => isControlledBy(revision, set))
     .filter(
@@ -91,6 +96,15 @@ async function awaitRollback(set: AnySet, restore: CheckedRestore): Promise<stri
     seen = (await poll(look, ({ left, isStuck }) => isStuck || left.length < count, waiting)).last;
   }
   return seen.left;
+}
+
+function uncheckedRollout(set: AnySet): Concern[] {
+  if (set.status?.currentRevision === set.status?.updateRevision) return [];
+  return [
+    warning(
+      `${titleOf(set)} is in a rollout, and you may not list its ControllerRevisions, so it was not checked whether members return with other images than in the backup`,
+    ),
+  ];
 }
 
 function concernOf(set: AnySet, left: readonly string[]): Concern {
