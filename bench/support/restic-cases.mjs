@@ -128,10 +128,9 @@ async function measureBackups(namespace, data, app) {
     plain.push(await app.plain());
     if (round <= 3)
       restarts.push(
-        await withDowntime(
-          namespace,
-          async () => void (await kubectl(namespace, 'delete', 'pod/db-0')),
-        ),
+        await withDowntime(namespace, async () => {
+          await kubectl(namespace, 'delete', 'pod/db-0');
+        }),
       );
   }
   const medians = (key, ...lists) => lists.map((list) => median(list.map((one) => one[key])));

@@ -40,7 +40,9 @@ test("a linked cluster's client follows the creation, change and deletion of the
     informers,
     connectByHttp(tools, () => ({ dial })),
   );
-  onTestFinished(async () => void (await Promise.all([links.stop(), informers.stop()])));
+  onTestFinished(async () => {
+    await Promise.all([links.stop(), informers.stop()]);
+  });
   const told: string[] = [];
   links.subscribe((name) => told.push(name));
   await informers.start();

@@ -103,8 +103,9 @@ test('the reconciler is called once for each change of an object', async () => {
   const namespace = await cluster.namespace('once');
   const seen: string[] = [];
   const controller = controllerFor(configMaps, {
-    reconcile: async ({ metadata, data }) =>
-      void (metadata.name === 'a' && seen.push(`${data?.n}`)),
+    reconcile: async ({ metadata, data }) => {
+      if (metadata.name === 'a') seen.push(`${data?.n}`);
+    },
   });
   const { client } = cluster;
   const operator = createOperator({

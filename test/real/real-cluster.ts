@@ -35,13 +35,21 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
     nodes: Array.from({ length: nodeCount }, (_, index) => `node-${index + 1}`),
     shellImage: 'localhost/busybox:1',
     localClass: 'local',
-    loadImages: async (names) => void (await Promise.all(names.map(loadImage))),
-    loadArchive: async (path) => void (await script('load', path)),
+    loadImages: async (names) => {
+      await Promise.all(names.map(loadImage));
+    },
+    loadArchive: async (path) => {
+      await script('load', path);
+    },
     offerSharedVolume: () => Promise.resolve('shared'),
     filesOf: async ({ metadata }) => filesIn(`${disks}/${metadata.name}`),
     reach: (server) => script('forward', new URL(server).port),
-    cut: async (node) => void (await script('cut', node)),
-    heal: async (node) => void (await script('heal', node)),
+    cut: async (node) => {
+      await script('cut', node);
+    },
+    heal: async (node) => {
+      await script('heal', node);
+    },
     async signalPod({ spec, status }, signal) {
       const id = status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '') ?? '';
       const kill = ['ctr', '-n', 'k8s.io', 'tasks', 'kill', '-s', signal, id];
@@ -62,14 +70,22 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
       await until('the kubelet is back', () => probe().catch(() => false), SLOWLY);
     },
     startArgoCd: () => script('argo-cd').then(() => directory),
-    startAddonDrivers: async () => void (await script('addon-drivers')),
+    startAddonDrivers: async () => {
+      await script('addon-drivers');
+    },
     startSecond: () => startRealCluster(`${directory}-second`, 1),
     async startPeered() {
       const second = await startRealCluster(`${directory}-second`, 1, '--other-networks');
       await script('peer', `${directory}-second`);
       const servers = ['https://172.30.0.1:6443', 'https://172.30.1.1:6443'] as const;
       const there = scriptFor(`${directory}-second`);
-      return { ...second, servers, script: async (...words) => void (await there(...words)) };
+      return {
+        ...second,
+        servers,
+        script: async (...words) => {
+          await there(...words);
+        },
+      };
     },
     controllerLog: () =>
       api.kubectl(['logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name', '--tail=300']),
@@ -92,7 +108,9 @@ export async function startRealCluster(
   await script('up', '--nodes', String(nodeCount), ...options);
   return {
     ...(await openRealCluster(directory, nodeCount)),
-    stop: async () => void (await script('down')),
+    stop: async () => {
+      await script('down');
+    },
   };
 }
 

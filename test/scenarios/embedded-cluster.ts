@@ -54,12 +54,18 @@ export async function startEmbeddedCluster(options: EmbeddedOptions = {}): Promi
     nodes: Array.from({ length: NODE_COUNT }, (_, index) => `ordinal-${index}`),
     shellImage: options.withoutImages ? 'host' : 'localhost/busybox:1',
     localClass: 'standard',
-    loadImages: async (names) => void (await Promise.all(names.map(loadImage))),
+    loadImages: async (names) => {
+      await Promise.all(names.map(loadImage));
+    },
     offerSharedVolume: (namespace) => offerHostPath(api, namespace, join(home, namespace)),
     filesOf: ({ spec }) => filesOfDisk(spec?.local?.path ?? '', server.ready.pid),
     reach: (url) => Promise.resolve(url),
-    cut: async (node) => void (await api.ordinal(['break', `node/${node}`, '--cut'])),
-    heal: async (node) => void (await api.ordinal(['mend', `node/${node}`])),
+    cut: async (node) => {
+      await api.ordinal(['break', `node/${node}`, '--cut']);
+    },
+    heal: async (node) => {
+      await api.ordinal(['mend', `node/${node}`]);
+    },
     controllerLog: () => Promise.resolve(server.log),
     stop: () => server.dispose(),
   };

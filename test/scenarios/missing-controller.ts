@@ -66,7 +66,9 @@ export const missingControllerScenario: Scenario = {
     const spec = { minAvailable: 'Majority', leader, hooks: { handOver: { command: ['true'] } } };
     await db.start(3, { kind: 'OrdinalSet', spec });
     await elect(0);
-    afterwards(async () => void (await scaleController(2)));
+    afterwards(async () => {
+      await scaleController(2);
+    });
     await scaleController(0);
     await namespace.until(
       'no controller runs',

@@ -87,9 +87,10 @@ async function refreshAndUndo(stage: Stage, production: TestSet, staging: TestSe
 }
 
 async function underOtherName(stage: Stage): Promise<void> {
+  const other = await stage.otherNamespace('staging');
   const [production, staging] = await Promise.all([
     startDatabase(stage.namespace, 'shop-pg', { row: 'production' }),
-    startDatabase(await stage.otherNamespace('staging'), 'shop-staging-pg', { row: 'staging' }),
+    startDatabase(other, 'shop-staging-pg', { row: 'staging' }),
   ]);
   await refreshAndUndo(stage, production, staging);
 }

@@ -90,9 +90,10 @@ const besideStatefulSet = (
 ) => ({
   name,
   async run(stage: Stage) {
+    const other = await stage.otherNamespace();
     const sets = await Promise.all([
       new Etcd(stage, stage.namespace).start('OrdinalSet', container),
-      new Etcd(stage, await stage.otherNamespace()).start('StatefulSet', container),
+      new Etcd(stage, other).start('StatefulSet', container),
     ]);
     const [oursMs, twinMs] = await Promise.all(
       sets.map(async (etcd) => {

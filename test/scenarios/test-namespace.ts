@@ -70,7 +70,9 @@ export class TestNamespace {
       stopped.add(uid);
     };
     this.#pods.addEventHandler({
-      update: (_, pod) => void (pod.metadata.deletionTimestamp && record(pod)),
+      update: (_, pod) => {
+        if (pod.metadata.deletionTimestamp) record(pod);
+      },
       delete: record,
     });
   }

@@ -218,7 +218,9 @@ export class Cluster {
     const { isDatabase } = this.scenario;
     const collector = watchCollector({ history, reality, world, isDatabase });
     const link = this.#link('kube-controller-manager', {
-      onEffect: (_request, _reply, alive) => void (alive && manager.countEffect()),
+      onEffect: (_request, _reply, alive) => {
+        if (alive) manager.countEffect();
+      },
       onSend(request) {
         collector(request);
         return request;

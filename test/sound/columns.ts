@@ -88,14 +88,16 @@ const backingUp =
 
 const restoring =
   (options: Partial<RestoreOptions>): Column =>
-  async (run) =>
-    void (await restore(run.command.cluster, { ...subjectOf(run), ...options }));
+  async (run) => {
+    await restore(run.command.cluster, { ...subjectOf(run), ...options });
+  };
 
 /** The plan takes the same precautions as the restore, and copies no volume. */
 const planning =
   (options: Partial<RestoreOptions>): Column =>
-  async (run) =>
-    void (await planRestore(run.command.cluster, { ...subjectOf(run), ...options }));
+  async (run) => {
+    await planRestore(run.command.cluster, { ...subjectOf(run), ...options });
+  };
 
 function podOperations({ sites, command }: Run): PodOperations {
   const siteOf = ({ name }: { name: string }) => sites[name === 'a' ? 0 : 1];
@@ -171,8 +173,9 @@ const COLUMNS = {
   },
   snapshot: backingUp(false),
   'without-snapshots': backingUp(true),
-  verify: async (run) =>
-    void (await verifyBackup(run.command.cluster, { ...subjectOf(run), withoutIsolation: true })),
+  verify: async (run) => {
+    await verifyBackup(run.command.cluster, { ...subjectOf(run), withoutIsolation: true });
+  },
   'in-place': restoring({ inPlace: true }),
   'new-name': planning({ newName: 'copy' }),
   isolated: planning({ newNamespace: 'rehearsal', isolated: true }),

@@ -56,7 +56,10 @@ export async function apply(options: ApplyCommandOptions): Promise<void> {
         warn(terminalLine(`warning: ${kindAndNameOf(manifest)}: ${text}`)),
       onApplied: ({ object, outcome }) => say(`${kindAndNameOf(object)} ${outcome}`),
     });
-  if (!options.wait) return void (await change());
+  if (!options.wait) {
+    await change();
+    return;
+  }
   await followApply(change, { cluster, manifests, writeStep, timeoutMs: options.timeout });
 }
 

@@ -29,7 +29,8 @@ export async function* followLog(
         yield position.take(piece);
         lastMs = monotonicMs(clock);
       }
-      return void (yield position.rest());
+      yield position.rest();
+      return;
     } catch (error) {
       if (monotonicMs(clock) - lastMs < QUIET_MS) throw error;
       query = position.resume();

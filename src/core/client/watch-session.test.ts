@@ -24,7 +24,11 @@ const run = (event = () => {}): Promise<WatchEnd> =>
     clock,
     signal: stopping.signal,
   });
-const stream = { stop: () => void stopped++ };
+const stream = {
+  stop: () => {
+    stopped++;
+  },
+};
 
 beforeEach(() => {
   clock = new ManualClock();

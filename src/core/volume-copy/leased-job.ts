@@ -74,7 +74,9 @@ export async function createLeasedJob(
     const preconditions = { uid: uidOf(job) };
     await api.delete({ namespace, name }, { propagationPolicy: 'Foreground', preconditions });
     // `look` never returns a value, so the wait ends when it throws NotFound.
-    const look = async () => void (await api.get({ namespace, name }));
+    const look = async () => {
+      await api.get({ namespace, name });
+    };
     await pollUntilDefined(look, {
       ...removalWait(work),
       what: `Job ${name} is deleted`,

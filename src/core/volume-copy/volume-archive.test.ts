@@ -91,7 +91,9 @@ describe('replacing the contents of a volume', skipFor(noGnuPrograms), () => {
         async exec(script, streams) {
           const outcome = await shell.exec(script, streams);
           if (recoveries > 0 || !script.includes(program)) return outcome;
-          throw new BrokenScript('broken', async () => void recoveries++);
+          throw new BrokenScript('broken', async () => {
+            recoveries++;
+          });
         },
       };
       const volume = await replacementOf(breaking, await read(shell));

@@ -27,8 +27,9 @@ function joined<T extends KubernetesObject>(
   others: readonly Informer<T>[],
 ): Informer<T> {
   const all = [first, ...others];
-  const each = async (act: (informer: Informer<T>) => Promise<void>) =>
-    void (await Promise.all(all.map(act)));
+  const each = async (act: (informer: Informer<T>) => Promise<void>) => {
+    await Promise.all(all.map(act));
+  };
   return {
     resource: first.resource,
     lister: {

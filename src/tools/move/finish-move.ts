@@ -44,7 +44,8 @@ export async function finishMove(
   if (!hasMovedGate(empty.spec?.template.spec)) {
     const shape = overriddenFieldsPatch(empty, specForRunning(empty.kind, record.own, []));
     const spec = { ...shape, ...schedulingGatePatch(empty, true) };
-    return void (await changeSet(sites[left], empty, { spec }));
+    await changeSet(sites[left], empty, { spec });
+    return;
   }
   await release(sites.away, away, record);
   if (left === 'away') {

@@ -150,7 +150,10 @@ class Mover {
     for (;;) {
       const arrival = await this.#persist(async () => {
         const situation = await readMoveState(this.#request);
-        if (situation.type === 'under-way') return void (await this.#advance(situation, true));
+        if (situation.type === 'under-way') {
+          await this.#advance(situation, true);
+          return;
+        }
         const wasReversed = this.#taken.size > 0 && !this.#oppositeMove;
         if (situation.type === 'not-begun' && wasReversed) throw reversedMove(situation.set);
         // No move is under way, so the state is reset: any later record belongs to another move.

@@ -53,7 +53,9 @@ function startProgram(path: string, words: readonly string[], env: Environment =
   child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
   const exited = new Promise<number | null>((resolve) => child.on('close', resolve));
   const stop = () => (child.kill('SIGTERM'), exited);
-  onTestFinished(async () => void (await stop()));
+  onTestFinished(async () => {
+    await stop();
+  });
   return { child, stderr: () => stderr, exited, stop };
 }
 

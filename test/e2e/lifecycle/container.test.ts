@@ -103,7 +103,9 @@ describeUnless(noEngine, 'a cluster in a container', () => {
       await runOperator(defineOperator({ name: 'laptop', controllers: [], webhooks }));`;
     writeFileSync(join(engine.home, 'operator.mjs'), code);
     const pid = await engine.sh('"$node" operator.mjs >operator.log 2>&1 & echo $!');
-    onTestFinished(async () => void (await engine.run(`kill ${pid}`)));
+    onTestFinished(async () => {
+      await engine.run(`kill ${pid}`);
+    });
     const map = {
       apiVersion: 'v1',
       kind: 'ConfigMap',

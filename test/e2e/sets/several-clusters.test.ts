@@ -125,7 +125,10 @@ describeWithKubectl('a set over two clusters with `ordinal controller`', () => {
     const args = ['controller', '--kinds', 'ordinalset', '--kubeconfig', path];
     const child = spawn(program, [...words, ...args], { stdio: 'ignore' });
     const ended = once(child, 'exit');
-    onTestFinished(async () => void (child.kill(), await ended));
+    onTestFinished(async () => {
+      child.kill();
+      await ended;
+    });
   }
 
   test('the controllers can run the set with only the permissions that `install` and `link` grant', async () => {

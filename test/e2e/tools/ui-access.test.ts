@@ -192,7 +192,9 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
 
   async function started(file: string): Promise<StartedPage> {
     const ui = await startPage(['ui', '--kubeconfig', file]);
-    onTestFinished(async () => void (await ui.stop()));
+    onTestFinished(async () => {
+      await ui.stop();
+    });
     return ui;
   }
 
@@ -220,7 +222,9 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
   test('without kubectl, a manifest is applied and its set is scaled and restarted', async () => {
     const file = changedKubeconfig('alone', {});
     const ui = await startPage(['ui', '--kubeconfig', file], { env: { PATH: '' } });
-    onTestFinished(async () => void (await ui.stop()));
+    onTestFinished(async () => {
+      await ui.stop();
+    });
     const at = await TestPage.open(browser, ui.link);
     await at.go('plan');
     const buffer =

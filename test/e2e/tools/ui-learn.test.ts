@@ -12,7 +12,9 @@ const LAPTOP = { width: 1280, height: 680 };
 describeUnless(noBrowser, 'ordinal learn', () => {
   test('the lesson asks for a guess, runs the experiment live, and deletes its cluster', async () => {
     const [ui, browser] = await Promise.all([startPage(['learn', '--step', '3']), startBrowser()]);
-    onTestFinished(async () => void (await Promise.all([browser.close(), ui.stop()])));
+    onTestFinished(async () => {
+      await Promise.all([browser.close(), ui.stop()]);
+    });
     const at = await TestPage.open(browser, ui.link);
     const [first, second] = STEPS.slice(2).flatMap(({ experiments }) => experiments);
     const { question = '', choices = [], answer = 0, claims = {}, moral = '' } = first ?? {};

@@ -291,7 +291,9 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     const file = join(folder, 'ann');
     writeFileSync(file, JSON.stringify(config));
     const hers = await startPage(['ui', '--kubeconfig', file]);
-    onTestFinished(async () => void (await hers.stop()));
+    onTestFinished(async () => {
+      await hers.stop();
+    });
     const there = await TestPage.open(browser, hers.link);
     await there.go('StatefulSet/default/db/metrics');
     await there.sees(/Memory limit 256 Mi db-0 \S+ [KM]i \d+ %/);

@@ -32,6 +32,8 @@ const verify = (app: SmallApplication) =>
     verifyBackup(cluster, { from: app.location, withoutIsolation: true, ...work }),
   );
 
+const crashOnBadFiles = (app: SmallApplication) => new Crashes(app.stage, app.site);
+
 describe.skipIf(!hasGnuTar)('a rollout', () => {
   test('OS-334: of a paused OrdinalSet returns with three revisions, and can be resumed', () =>
     play(async (app) => {
@@ -151,7 +153,7 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
         await app.edit({ template: templateOf('db:2') });
         await app.stage.time.pass(120_000);
         await app.write('', BAD_FILE);
-        void new Crashes(app.stage, app.site);
+        crashOnBadFiles(app);
         const updateStrategy = { type: 'OnDelete', rollingUpdate: null };
         await app.edit({ template: templateOf(image), updateStrategy });
         await app.remove(addressOf('Pod', 'db-1'));
@@ -173,7 +175,7 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
         await app.edit({ template: templateOf('db:2'), ...partitionAt(1) });
         await app.write('', BAD_FILE);
         await app.backUp();
-        void new Crashes(app.stage, app.site);
+        crashOnBadFiles(app);
         expect(await verify(app)).toMatch(result);
       }),
   );

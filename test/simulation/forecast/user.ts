@@ -71,20 +71,23 @@ export class User {
       case 'apply': {
         this.#applied = manifestOf(step.settings);
         const path = resourcePath(this.#resource, { namespace });
-        return void (await applyObject(this.#applied, { client, path }));
+        await applyObject(this.#applied, { client, path });
+        return;
       }
       case 'scale':
         return await scaleObject(client.resource(this.#resource), NAME, step.replicas);
       case 'fail probe': {
         const pod = cluster.pods.find((candidate) => nameOf(candidate) === `db-${step.ordinal}`);
-        return void (pod && cluster.unready.add(uidOf(pod)));
+        if (pod) cluster.unready.add(uidOf(pod));
+        return;
       }
       case 'fail to leave':
         return void (cluster.failsToLeave = true);
       case 'delete PVC': {
         const name = { namespace, name: `data-db-${step.ordinal}` };
         const api = client.resource(persistentVolumeClaims);
-        return void (await api.delete(name).catch(ignoring(isNotFound)));
+        await api.delete(name).catch(ignoring(isNotFound));
+        return;
       }
       default: {
         const { signal } = new AbortController();

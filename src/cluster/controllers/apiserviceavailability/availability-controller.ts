@@ -52,7 +52,9 @@ function lookAround({ informers }: ControllerContext, enqueue: (name: string) =>
     registered.addEventHandler({
       add: look,
       // Ignore status changes, which this controller writes.
-      update: (before, now) => void (jsonEqual(before.spec, now.spec) || look(now)),
+      update: (before, now) => {
+        if (!jsonEqual(before.spec, now.spec)) look(now);
+      },
     }),
     known.addEventHandler({
       add: ofService,

@@ -50,7 +50,10 @@ export async function announceRegistry(client: Client, port: number | undefined)
   const known = await api.get(NAME).catch(ignoring(isNotFound));
   const before = known?.metadata.annotations?.[ANNOUNCED];
   if (known && (before === undefined || before !== known.data?.[KEY])) return;
-  if (port === undefined) return void (known && (await api.delete(NAME)));
+  if (port === undefined) {
+    if (known) await api.delete(NAME);
+    return;
+  }
   const text = `host: "localhost:${port}"\nhostFromClusterNetwork: "host.ordinal.internal:${port}"\n`;
   const body = { metadata: { ...NAME, annotations: { [ANNOUNCED]: text } }, data: { [KEY]: text } };
   if (!known) await api.create({ apiVersion: 'v1', kind: 'ConfigMap', ...body });

@@ -75,7 +75,9 @@ export class LinkedEgress {
     if (oldest !== undefined && this.#flows.size >= FLOWS_MAX) this.#close(oldest);
     const { source, sourcePort, destination: address, destinationPort: port } = packet;
     const back = { source: address, sourcePort: port, destination: source };
-    const forget = () => void (this.#flows.get(key) === flow && this.#close(key));
+    const forget = (): undefined => {
+      if (this.#flows.get(key) === flow) this.#close(key);
+    };
     const opened = (upstream: Socket) => {
       readMessages(upstream, (data) => {
         flow.lastMs = monotonicMs(clock);

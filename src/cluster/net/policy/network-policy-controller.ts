@@ -67,13 +67,19 @@ export function createNetworkPolicyController(
     hasPolicies = policyInformer.lister.list().length > 0;
     enforced = enforcer.enforce?.(plan);
   };
-  const onOther = () => void (hasPolicies && onPolicy());
+  const onOther = () => {
+    if (hasPolicies) onPolicy();
+  };
   const stops = [
     policyInformer.addEventHandler({ add: onPolicy, update: onPolicy, delete: onPolicy }),
     namespaceInformer.addEventHandler({ add: onOther, update: onOther }),
     podInformer.addEventHandler({
-      add: (pod) => void (pod.status?.podIP && onOther()),
-      update: (previous, pod) => void (hasPolicies && hasMoved(previous, pod) && onPolicy()),
+      add: (pod) => {
+        if (pod.status?.podIP) onOther();
+      },
+      update: (previous, pod) => {
+        if (hasPolicies && hasMoved(previous, pod)) onPolicy();
+      },
       delete(pod) {
         const address = pod.status?.podIP ?? '';
         if (given.get(address)?.metadata.uid === uidOf(pod)) given.delete(address);

@@ -108,7 +108,10 @@ function keepAlive(session: Http2Session, clock: Clock): void {
   const look = () => {
     if (session.destroyed) return;
     if (++silent > SILENT_PINGS_MAX) return session.destroy(new Error('the peer does not respond'));
-    if (silent === 1 && !session.closed) session.ping((error) => void (error || (silent = 0)));
+    if (silent === 1 && !session.closed)
+      session.ping((error) => {
+        if (!error) silent = 0;
+      });
     timer = clock.schedule(PING_MS, look);
   };
   let timer = clock.schedule(PING_MS, look);

@@ -132,7 +132,9 @@ class Run {
     let open = count;
     let failure: unknown;
     for (let number = 0; number < count; number++) {
-      const end = () => void open--;
+      const end = () => {
+        open--;
+      };
       this.#one().then(end, (error: unknown) => {
         failure ??= error;
         end();

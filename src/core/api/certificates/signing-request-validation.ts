@@ -222,11 +222,15 @@ function certificateProblem(base64: string): string | undefined {
       return `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(type)}`;
     }
     if (content.includes(':')) return 'no PEM block headers are permitted';
-    try {
-      void new X509Certificate(block);
-    } catch {
-      return 'x509: malformed certificate';
-    }
+    if (!parseCertificate(block)) return 'x509: malformed certificate';
   }
   return undefined;
+}
+
+function parseCertificate(block: string): X509Certificate | undefined {
+  try {
+    return new X509Certificate(block);
+  } catch {
+    return undefined;
+  }
 }

@@ -51,7 +51,8 @@ export async function syncDivided(sync: DividedSync): Promise<void> {
   const role = roleOf(observation);
   if (isTerminating(set)) {
     if (role.type === 'home') return await deleteCopies(sync, role.division);
-    return void (await setFinalizer(sync, false));
+    await setFinalizer(sync, false);
+    return;
   }
   if (role.type === 'learn') return await learn(sync, role);
   if (role.type === 'home' || role.type === 'copy') await syncMemberNames(sync, role.division);

@@ -28,8 +28,9 @@ const leader = { selector: { matchLabels: { role: 'primary' } } };
 const hooks = { handOver: { command: ['hand-over'] } };
 const label = (name: string, role: string | null) =>
   kit.patchPod(name, { metadata: { labels: { role } } });
-const scaleTo = (replicas: number) => (set: AnySet) =>
-  void (set.spec && (set.spec.replicas = replicas));
+const scaleTo = (replicas: number) => (set: AnySet) => {
+  if (set.spec) set.spec.replicas = replicas;
+};
 
 it('OS-338: a set is not ready once it has had two leaders for ten seconds', async () => {
   const ready = () => kit.set().status?.conditions?.find(({ type }) => type === 'Ready')?.reason;
@@ -96,12 +97,9 @@ describe('OS-326: after a restart', () => {
     await kit.create({ leader, replicas: 1, updateStrategy });
     await kit.ready('web-0');
     await label('web-0', 'primary');
-    await kit.change(
-      ({ spec }) =>
-        void (
-          spec?.template.spec?.containers[0] && (spec.template.spec.containers[0].image = 'next')
-        ),
-    );
+    await kit.change(({ spec }) => {
+      if (spec?.template.spec?.containers[0]) spec.template.spec.containers[0].image = 'next';
+    });
     await kit.ready('web-1');
     await kit.restart(async () => {
       await kit.client.resource(pods).delete({ namespace, name: 'web-1' });
@@ -258,10 +256,9 @@ describe('OS-329: the leader of a set on several nodes', () => {
 
   it('shares one PDB with the other members during an update', async () => {
     await start();
-    await kit.change(
-      ({ spec }) =>
-        void (spec && (spec.template.spec = { containers: [{ name: 'c', image: 'next' }] })),
-    );
+    await kit.change(({ spec }) => {
+      if (spec) spec.template.spec = { containers: [{ name: 'c', image: 'next' }] };
+    });
     expect(budgets()).toEqual([whole]);
   });
 

@@ -22,7 +22,9 @@ it('OS-307, OS-308: a leave hook is retried one call at a time until it succeeds
   await kit.ready('web-0');
   await kit.ready('web-1');
   const scale = (replicas: number) =>
-    kit.change(({ spec }) => void (spec && (spec.replicas = replicas)));
+    kit.change(({ spec }) => {
+      if (spec) spec.replicas = replicas;
+    });
   await scale(1);
   expect(calls.map(({ pod }) => pod)).toEqual(['web-1']);
   calls.shift()?.end({ exitCode: 1, output: 'not now' });
@@ -48,7 +50,9 @@ it('OS-308: cancelling a leave takes effect only after the running hook call has
   await kit.create({ replicas: 2, hooks: { leave: { command: ['leave'] } } });
   await kit.ready('web-0', 'web-1');
   const scale = (replicas: number) =>
-    kit.change(({ spec }) => void (spec && (spec.replicas = replicas)));
+    kit.change(({ spec }) => {
+      if (spec) spec.replicas = replicas;
+    });
   const reason = () => kit.set().status?.conditions?.[0]?.reason;
   await scale(1);
   await scale(2);
@@ -81,7 +85,9 @@ it("OS-307: a pod's next hook is called even if the previous one's result is obs
       next = 'leave';
       sync();
     },
-    enqueueAfter: () => void (ran.length < 2 && sync()),
+    enqueueAfter: () => {
+      if (ran.length < 2) sync();
+    },
   });
   sync();
   await new Promise((resolve) => setImmediate(resolve));

@@ -60,7 +60,9 @@ it.each([
 it('SS-537: a set can be rolled back to a template whose stored revision the API server refused to update', async () => {
   const old = await storeAsEarlierVersion();
   for (const version of ['2', '1']) {
-    await kit.change(({ spec }) => void (spec && (spec.template = template(version))));
+    await kit.change(({ spec }) => {
+      if (spec) spec.template = template(version);
+    });
     await kit.ready('web-0');
   }
   expect(kit.set().status).toMatchObject({ currentRevision: nameOf(old), updatedReplicas: 1 });

@@ -25,8 +25,9 @@ beforeEach(() => void (calls = []));
 const undo = { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { onFailure: 'Undo' } } };
 const images = () => kit.podNames().map((name) => kit.pod(name).spec?.containers[0]?.image);
 const condition = (type: string) => findCondition(kit.set().status?.conditions, type);
-const toImage = (image: string) => (set: AnySet) =>
-  void (set.spec && (set.spec.template.spec = { containers: [{ name: 'c', image }] }));
+const toImage = (image: string) => (set: AnySet) => {
+  if (set.spec) set.spec.template.spec = { containers: [{ name: 'c', image }] };
+};
 
 /** Ends the one call that is running, which must be in that pod. */
 async function answer(pod: string, exitCode: number) {
@@ -59,7 +60,9 @@ describe('OS-328: hooks.verify', () => {
   it('does not run in a member that restarts or is added outside an update', async () => {
     await start();
     await kit.phase('web-1', 'Failed');
-    await kit.change(({ spec }) => void (spec && (spec.replicas = 3)));
+    await kit.change(({ spec }) => {
+      if (spec) spec.replicas = 3;
+    });
     await kit.ready('web-1', 'web-2');
     expect([calls, condition('Ready')?.status]).toEqual([[], 'True']);
   });
@@ -112,7 +115,9 @@ describe('OS-328: hooks.verify', () => {
   it('checks a member whose override has changed, also after a restart', async () => {
     await start();
     const template = { spec: { containers: [{ name: 'c', image: 'canary' }] } };
-    await kit.change(({ spec }) => void (spec && (spec.overrides = [{ ordinals: [0], template }])));
+    await kit.change(({ spec }) => {
+      if (spec) spec.overrides = [{ ordinals: [0], template }];
+    });
     await kit.restart(() => kit.ready('web-0'));
     expect(condition('Ready')?.status).toBe('False');
     await answer('web-0', 0);

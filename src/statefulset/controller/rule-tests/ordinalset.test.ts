@@ -94,7 +94,9 @@ it('OS-409: a set whose PVC names collide with those of an older set is refused 
 it('OS-302: a pod that is replaced has the new revision, however the strategy is written', async () => {
   await kit.create({ replicas: 2, updateStrategy: { type: 'RollingUpdate' } });
   await kit.ready('web-0', 'web-1');
-  await kit.change(({ spec }) => void (spec && (spec.template.spec = containersOf('next'))));
+  await kit.change(({ spec }) => {
+    if (spec) spec.template.spec = containersOf('next');
+  });
   await kit.ready('web-1');
   await kit.phase('web-0', 'Pending');
   expect(kit.pod('web-0').spec?.containers[0]?.image).toBe('next');
@@ -109,7 +111,9 @@ it('OS-305: an update that fails is undone, until the template changes again', a
   await kit.ready('web-0', 'web-1');
   const good = kit.set().status?.currentRevision;
   const imageOf = (name: string) => kit.pod(name).spec?.containers[0]?.image;
-  await kit.change(({ spec }) => void (spec && (spec.template.spec = containersOf('broken'))));
+  await kit.change(({ spec }) => {
+    if (spec) spec.template.spec = containersOf('broken');
+  });
   expect(imageOf('web-1')).toBe('broken');
   const broken = kit.set().status?.updateRevision;
   await kit.pass(6000);
@@ -121,7 +125,9 @@ it('OS-305: an update that fails is undone, until the template changes again', a
   expect(await kit.eventTexts()).toContainEqual(
     expect.stringMatching(/^ProgressDeadlineExceeded: the update to web-\w+ has made no progress/),
   );
-  await kit.change(({ spec }) => void (spec && (spec.template.spec = containersOf('fixed'))));
+  await kit.change(({ spec }) => {
+    if (spec) spec.template.spec = containersOf('fixed');
+  });
   expect(imageOf('web-1')).toBe('fixed');
   expect(kit.set().status?.failedRevision).toBeUndefined();
 });

@@ -8,8 +8,9 @@ import { ordinalSetKind } from '../set-kind.ts';
 import { type TestController, useController } from '../testing/controller-test-kit.ts';
 
 const gates = { featureGates: new Map<string, boolean>(), emulatedVersion: '1.36' } as const;
-const newImage = ({ spec }: AnySet) =>
-  void (spec && (spec.template.spec = { containers: [{ name: 'c', image: 'next' }] }));
+const newImage = ({ spec }: AnySet) => {
+  if (spec) spec.template.spec = { containers: [{ name: 'c', image: 'next' }] };
+};
 const refusal = () => statusError('Forbidden', 'the policy refuses it');
 
 /** The conditions after `Progressing` that are true, as `Type:Reason`. */
@@ -52,7 +53,9 @@ describe('an OrdinalSet', () => {
     await kit.create({ replicas: 1, progressDeadlineSeconds: 2 });
     await kit.pass(3000);
     expect(summary()).toEqual(['Stalled:ProgressDeadlineExceeded']);
-    await kit.change(({ spec }) => void (spec && (spec.ordinals = { offline: ['x'] })));
+    await kit.change(({ spec }) => {
+      if (spec) spec.ordinals = { offline: ['x'] };
+    });
     expect(summary()).toEqual(['Stalled:InvalidSpec']);
   });
 

@@ -70,7 +70,9 @@ async function migrate(nth: number, when: 'beforeRequest' | 'beforeReply'): Prom
   kit.api[when] = (request) => {
     if (isOfEngine(request) && --left === 0) throw new Error('the connection broke');
   };
-  await kit.change(({ spec }) => void (spec && (spec.volumeClaimTemplates = templateOf('fast'))));
+  await kit.change(({ spec }) => {
+    if (spec) spec.volumeClaimTemplates = templateOf('fast');
+  });
   const isDone = () =>
     kit.api
       .list(persistentVolumeClaims, namespace)
@@ -129,9 +131,9 @@ it("OS-405: a member keeps running, and an event gives the cause, if the migrati
   await kit.create(spec as object);
   await cluster.turn();
   kit.refuse(/^POST pods\/data-web-0-next$/, () => new Error('runAsUser is forbidden'));
-  await kit.change(
-    (set) => void (set.spec && (set.spec.volumeClaimTemplates = templateOf('fast'))),
-  );
+  await kit.change((set) => {
+    if (set.spec) set.spec.volumeClaimTemplates = templateOf('fast');
+  });
   for (let turn = 0; turn < 5; turn++) await cluster.turn();
   expect(kit.pod('web-0').metadata.deletionTimestamp).toBeUndefined();
   expect(cluster.written).toBe('x');
@@ -148,7 +150,9 @@ it('OS-421: a target volume that already has files is left unchanged, and the mi
   } as object);
   await cluster.turn();
   cluster.oldFiles = 'photos';
-  await kit.change(({ spec }) => void (spec && (spec.volumeClaimTemplates = templateOf('fast'))));
+  await kit.change(({ spec }) => {
+    if (spec) spec.volumeClaimTemplates = templateOf('fast');
+  });
   for (let turn = 0; turn < 15; turn++) await cluster.turn();
   expect([...cluster.contents.values()]).toEqual(['x', 'photos']);
   expect(kit.api.list(persistentVolumeClaims, namespace).map(nameOf)).toEqual(['data-web-0']);
@@ -163,14 +167,16 @@ it('OS-407: nothing of a copy is left when its member is scaled away meanwhile',
   const spec = { replicas: 1, volumeMigration, volumeClaimTemplates: templateOf('slow') };
   await kit.create(spec as object);
   await cluster.turn();
-  await kit.change(
-    ({ spec: now }) => void (now && (now.volumeClaimTemplates = templateOf('fast'))),
-  );
+  await kit.change(({ spec: now }) => {
+    if (now) now.volumeClaimTemplates = templateOf('fast');
+  });
   const names = (resource: typeof persistentVolumeClaims | typeof pods) =>
     kit.api.list<KubernetesObject>(resource, namespace).map(nameOf);
   for (let turn = 0; turn < 20 && !isCopying(); turn++) await cluster.turn();
   expect(names(persistentVolumeClaims)).toEqual(['data-web-0', 'data-web-0-next']);
-  await kit.change(({ spec: now }) => void (now && (now.replicas = 0)));
+  await kit.change(({ spec: now }) => {
+    if (now) now.replicas = 0;
+  });
   for (let turn = 0; turn < 5; turn++) await cluster.turn();
   expect([...names(pods), ...names(persistentVolumeClaims)]).toEqual(['data-web-0']);
   expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe(cluster.written);
@@ -181,15 +187,17 @@ it('OS-405: a member stays up while the image is missing, and a corrected image 
   const spec = { replicas: 1, volumeClaimTemplates: templateOf('slow') };
   await kit.create({ ...spec, volumeMigration: { image: 'absent' } } as object);
   await cluster.turn();
-  await kit.change(
-    ({ spec: now }) => void (now && (now.volumeClaimTemplates = templateOf('fast'))),
-  );
+  await kit.change(({ spec: now }) => {
+    if (now) now.volumeClaimTemplates = templateOf('fast');
+  });
   for (let turn = 0; turn < 8; turn++) await cluster.turn();
   expect(helperContainer()).toMatchObject({ image: 'absent' });
   expect(cluster.written).toBe('x');
   expect(kit.pod('web-0').metadata.deletionTimestamp).toBeUndefined();
 
-  await kit.change(({ spec: now }) => void (now && (now.volumeMigration = { image: 'busybox' })));
+  await kit.change(({ spec: now }) => {
+    if (now) now.volumeMigration = { image: 'busybox' };
+  });
   for (let turn = 0; turn < 30 && cluster.written === 'x'; turn++) await cluster.turn();
   expect(cluster.contents.get(cluster.volumeOf('data-web-0'))).toBe('xx');
   const claim = kit.api.get(persistentVolumeClaims, { namespace, name: 'data-web-0' });
@@ -201,7 +209,9 @@ it('OS-405: the trial beside a running member has its SELinux level', async () =
   cluster.stuckStep = 'check';
   await kit.create({ replicas: 1, volumeMigration: {}, volumeClaimTemplates: templateOf('slow') });
   await cluster.turn();
-  await kit.change(({ spec }) => void (spec && (spec.volumeClaimTemplates = templateOf('fast'))));
+  await kit.change(({ spec }) => {
+    if (spec) spec.volumeClaimTemplates = templateOf('fast');
+  });
   for (let turn = 0; turn < 6; turn++) await cluster.turn();
   expect(helperContainer()).toMatchObject({
     name: 'check',

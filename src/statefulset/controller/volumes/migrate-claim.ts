@@ -163,8 +163,10 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
   const { client } = context;
   const claims = client.resource(persistentVolumeClaims);
   const next = await claims.get(nextPlaceOf(migration.claim));
-  if (isUnexamined(next) && !emptinessIfUnbound(next))
-    return void (await examine(emptinessCheckPodOf(migration), { migration, next }, context));
+  if (isUnexamined(next) && !emptinessIfUnbound(next)) {
+    await examine(emptinessCheckPodOf(migration), { migration, next }, context);
+    return;
+  }
   const { runInPod } = context;
   const trial = {
     ...readCheckPodOf(migration, await claims.get(namespacedName(migration.claim))),
@@ -242,7 +244,10 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   if (!progress) return;
   if (isUnexamined(stored) || !BEGUN.includes(progress.state))
     return await waitOrGiveUp('reason' in progress ? progress.reason : NOT_STARTED);
-  if (progress.state !== 'succeeded') return void (await write(stored, withWaitEnded(stored)));
+  if (progress.state !== 'succeeded') {
+    await write(stored, withWaitEnded(stored));
+    return;
+  }
   await markCopied(migration, { next: stored, unowned: progress.message.trim() }, context);
 }
 

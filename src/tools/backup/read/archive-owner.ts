@@ -18,7 +18,9 @@ export async function ownerOfArchive(
   if (kind === 'raw') return undefined;
   const owners: { uid: number; gid: number }[] = [];
   const reader = new TarReader({
-    entry: ({ attributes: { uid, gid } }) => void (uid !== 0 && owners.push({ uid, gid })),
+    entry: ({ attributes: { uid, gid } }) => {
+      if (uid !== 0) owners.push({ uid, gid });
+    },
     data() {},
     dataEnd() {},
   });

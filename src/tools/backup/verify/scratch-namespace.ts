@@ -271,10 +271,10 @@ async function remove(
       warn(`PersistentVolume ${volumeName} has the reclaim policy Retain; delete it and its data`);
     }
   }
-  if (kind.kind === persistentVolumeClaims.kind)
-    return void (await deleteClaim(client, object, { reason: TRIAL_COPY }).catch(
-      ignoring(isConflict),
-    ));
+  if (kind.kind === persistentVolumeClaims.kind) {
+    await deleteClaim(client, object, { reason: TRIAL_COPY }).catch(ignoring(isConflict));
+    return;
+  }
   // Nothing needs the data of the copy, so its pods get no time to shut down.
   const options = kind.kind === pods.kind ? { gracePeriodSeconds: 1 } : {};
   await client.resource(kind).delete({ namespace, name }, options).catch(ignoring(isNotFound));
@@ -286,7 +286,9 @@ async function removeNamespace(
   { warn }: OperationContext,
 ): Promise<void> {
   const api = client.resource(namespaces);
-  const look = async () => void (await api.get({ name }));
+  const look = async () => {
+    await api.get({ name });
+  };
   const waiting = { what: `namespace ${name} is deleted`, timeoutMs: NAMESPACE_DELETION_MS_MAX };
   try {
     await deleteNamespace(client, name, TRIAL_COPY);

@@ -35,7 +35,9 @@ export async function errorsLoggedDuringStop(
     container: mainContainerOf(pod)?.name ?? '',
     query: { follow: 'true', tailLines: String(LINES_MAX) },
     onOpen,
-    onLine: (line) => void (lines.push(line) > LINES_MAX && lines.shift()),
+    onLine: (line) => {
+      if (lines.push(line) > LINES_MAX) lines.shift();
+    },
     signal: done.signal,
   }).catch(() => {});
   try {

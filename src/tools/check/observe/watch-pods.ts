@@ -24,7 +24,9 @@ export async function watchPods(
     random: systemRandom,
     logger: silentLogger,
   });
-  const seeOwn = (pod: Pod, isGone = false) => void (application.includes(pod) && see(pod, isGone));
+  const seeOwn = (pod: Pod, isGone = false) => {
+    if (application.includes(pod)) see(pod, isGone);
+  };
   informer.addEventHandler({
     add: (pod) => seeOwn(pod),
     update: (_previous, pod) => seeOwn(pod),

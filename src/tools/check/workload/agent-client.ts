@@ -114,7 +114,9 @@ export class AgentClient {
 
   async #send(name: keyof AgentCalls, request: unknown) {
     const pending = (this.#link ??= this.#connect());
-    const forget = () => void (this.#link === pending && (this.#link = undefined));
+    const forget = () => {
+      if (this.#link === pending) this.#link = undefined;
+    };
     const { stream, waiting } = await pending.catch((error: unknown) => {
       forget();
       throw error;

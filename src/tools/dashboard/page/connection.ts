@@ -71,7 +71,9 @@ export function subscribeToTopic<Name extends TopicName>(
   else send({ id, open: name, params });
   return {
     input: (input) => send({ id, input }),
-    close: () => void (topics.delete(id) && send({ id, close: true })),
+    close: () => {
+      if (topics.delete(id)) send({ id, close: true });
+    },
   };
 }
 

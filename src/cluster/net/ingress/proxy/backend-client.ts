@@ -125,7 +125,9 @@ export class BackendClient {
     const key = `${protocol} ${target.address}:${target.port}`;
     const known = this.#sessions.get(key);
     if (known) return known;
-    const forget = () => void (this.#sessions.get(key) === made && this.#sessions.delete(key));
+    const forget = () => {
+      if (this.#sessions.get(key) === made) this.#sessions.delete(key);
+    };
     const made = this.#connect(target, protocol).then((socket) => {
       const origin = `${protocol === 'h2' ? 'https' : 'http'}://${target.address}:${target.port}`;
       const session = connectHttp2(origin, { createConnection: () => socket });
@@ -222,7 +224,9 @@ function askOnSession(
     stream.on('error', reject).once('close', () => reject(new Error('the stream has ended')));
     stream.once('response', (all, flags, raw: string[] = []) => {
       // Node emits 'end' for a reset stream as well as for a complete one.
-      const check = () => void (stream.rstCode && onBroken());
+      const check = () => {
+        if (stream.rstCode) onBroken();
+      };
       stream.once('error', onBroken).prependOnceListener('end', check).once('close', check);
       // gRPC reports a failure in headers that also end the stream, so such a response is forwarded
       // without a body.

@@ -106,7 +106,10 @@ export function http2Exchange(stream: ServerHttp2Stream, all: IncomingHttpHeader
       const options = { endStream: content === undefined, waitForTrailers: isStream };
       stream.respond({ ...Object.fromEntries(own), ':status': status }, options);
       // Node has already ended responses to HEAD and those whose status allows no body.
-      if (stream.writableEnded) return void (isStream && content.body.resume());
+      if (stream.writableEnded) {
+        if (isStream) content.body.resume();
+        return;
+      }
       if (!isStream) return void stream.end(content);
       stream.once('wantTrailers', () => {
         try {

@@ -176,7 +176,9 @@ function questionOf(
     body: exchange.body,
     upgrade: exchange.tunnel && exchange.headers.upgrade,
     signal,
-    onBroken: () => void (signal.aborted || exchange.breakOff()),
+    onBroken: () => {
+      if (!signal.aborted) exchange.breakOff();
+    },
   };
 }
 

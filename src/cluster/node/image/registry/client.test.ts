@@ -123,8 +123,9 @@ describe('resolving', () => {
     expect((await failure(resolve('redis:7'))).message).toContain('was modified in transit');
     registry.behave((_, response) => {
       response.writeHead(200, { 'content-type': OCI_MANIFEST });
-      const more = (error?: Error | null) =>
-        void (error || response.destroyed || response.write(' '.repeat(65_536), more));
+      const more = (error?: Error | null) => {
+        if (!error && !response.destroyed) response.write(' '.repeat(65_536), more);
+      };
       more();
       return true;
     });

@@ -165,8 +165,10 @@ export async function copyOtherWorkload(
   for (const pod of stoppable.pods) {
     if (await databases.lostOnStop(pod)) return await copyWhileInUse(cluster, copying, work);
   }
-  if (await copyIfUnchanged(cluster, copying, work))
-    return void (await warnOfWriters(cluster, copying, work));
+  if (await copyIfUnchanged(cluster, copying, work)) {
+    await warnOfWriters(cluster, copying, work);
+    return;
+  }
   await refuseIfUnableToReturn(cluster, copying, work);
   await stopUnlessEmpty(cluster, { ...copying, stoppable }, work);
 }

@@ -26,7 +26,9 @@ import {
 
 export const archiveWriter = (output: PartWriterOptions): VolumeWriter => ({
   helper: {},
-  check: async (shell, claims) => void (await checkTools(shell, claims.map(archiveFormatOf))),
+  check: async (shell, claims) => {
+    await checkTools(shell, claims.map(archiveFormatOf));
+  },
   write: (shell, mounted, work) => writeVolumes(shell, { ...mounted, output }, work),
   discard: (claims) => discardArchives(output, claims),
   complete: async () => ({}),

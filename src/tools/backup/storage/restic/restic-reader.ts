@@ -166,7 +166,8 @@ async function write(
     );
     const rest = `$(($(blockdev --getsize64 ${path}) - ${bytes}))`;
     const zeros = `head -c ${rest} /dev/zero | dd of=${path} bs=1M seek=${bytes} oflag=seek_bytes conv=notrunc,fsync`;
-    return void (await outputOf(shell, zeros));
+    await outputOf(shell, zeros);
+    return;
   }
   const words = [
     'restore',
