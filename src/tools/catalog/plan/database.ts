@@ -29,6 +29,8 @@ export interface Database {
    * wait.
    */
   readonly awaitsClients?: RegExp;
+  /** The log lines of a server that has received SIGTERM and decided to keep running. */
+  readonly stopRefusals?: readonly { readonly sign: RegExp; readonly advice: string }[];
   /** Matches the log line of a server that starts after an unclean shutdown. */
   readonly crashRecovery?: RegExp;
   /**

@@ -31,6 +31,17 @@ export const LOGGED_CAUSES: readonly LoggedCause[] = CATALOG.flatMap((database) 
   })),
 );
 
+const STOP_REFUSALS = CATALOG.flatMap(({ stopRefusals = [] }) => stopRefusals);
+
+/** The line of a server's log in which it refuses to stop, and what helps against that. */
+export function stopRefusalIn(lines: readonly string[]) {
+  for (const line of lines) {
+    const refusal = STOP_REFUSALS.find(({ sign }) => sign.test(line));
+    if (refusal) return { line, advice: refusal.advice };
+  }
+  return undefined;
+}
+
 /** The line of a server's log which shows that the server was not shut down before this start. */
 export function crashRecoveryIn(log: string): string | undefined {
   const { crashRecovery } =

@@ -1,4 +1,5 @@
 // Selects the lines of a member's log that a failure shows as evidence.
+import { stopRefusalIn } from '../../catalog/plan/log-signs.ts';
 
 const LAST_LINES = 4;
 const ERROR_LINES = 4;
@@ -74,7 +75,9 @@ function lastDistinct(errors: readonly Line[]): string[] {
  */
 export function logEvidence(log: string): string[] {
   const lines = linesOf(log);
-  const errors = lines.slice(0, -LAST_LINES).filter(({ isError }) => isError);
+  const errors = lines
+    .slice(0, -LAST_LINES)
+    .filter(({ isError, text }) => isError || stopRefusalIn([text]));
   return [...lastDistinct(errors), ...lines.slice(-LAST_LINES).map(({ text }) => text)];
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../plan/history.ts';
 import { judgeHistory } from '../plan/judge.ts';
+import { logEvidence } from '../plan/log-evidence.ts';
 import { group, buildHistory } from './histories.fixture.ts';
 
 test('the advice for a server that ignores SIGTERM explains how to shut its database down', () => {
@@ -41,3 +42,18 @@ test.each([
     expect(failure?.wanted?.change).toBe(change);
   },
 );
+
+test.each([
+  ["Writing initial AOF, can't exit.", /preStop hook that repeats the signal/],
+  ["Error trying to save the DB, can't exit.", /is writable and has room/],
+])('the refusal "%s" is quoted, and the entry point is not blamed', (text, advice) => {
+  const refusal = `1:S 04 Jan 2027 18:42:49.043 # ${text}`;
+  const later = Array.from({ length: 20 }, (_, index) => `1:S * Background job ${index} is done`);
+  const lines = logEvidence([refusal, ...later].join('\n'));
+  const late = { pod: 'db-0', group: group.object, graceSeconds: 30, killed: ['db'], lines };
+  const history = buildHistory([{ kind: 'stopped', atMs: 0, ...late }], { name: 'restart' });
+  const [failure] = judgeHistory(history, '').failures;
+  expect(failure?.evidence).toContain(`log of db-0: ${refusal}`);
+  expect(failure?.fix).toMatch(advice);
+  expect(failure?.fix).not.toContain('entry point');
+});

@@ -31,6 +31,18 @@ export const REDIS = {
       'Make sure that the master stays and that Sentinel keeps its quorum. In a Redis cluster, move the slots away first.',
   },
   shutdown: 'The server saves a snapshot before it stops, and keeps running if that fails.',
+  stopRefusals: [
+    {
+      sign: /Writing initial AOF, can't exit/,
+      advice:
+        'It does so while it writes its first append-only file, as a replica does after each full synchronization, so this failure depends on timing. Add a preStop hook that repeats the signal. If the server is process 1, that is `while kill 1; do sleep 1; done`.',
+    },
+    {
+      sign: /Error trying to save the DB, can't exit/,
+      advice:
+        'It does so if it cannot save its snapshot. Make sure that its directory is writable and has room.',
+    },
+  ],
   protocol: {
     name: 'redis',
     ports: [6379],
@@ -76,6 +88,7 @@ export const REDIS = {
 export const LIKE_REDIS = {
   members: REDIS.members,
   shutdown: REDIS.shutdown,
+  stopRefusals: REDIS.stopRefusals,
   protocol: REDIS.protocol,
   logSigns: REDIS.logSigns,
   forgetsPassword: true,

@@ -1,5 +1,6 @@
 // The advice for a failure. Without evidence of a cause, there is none.
 import { CATALOG } from '../../../catalog/plan/catalog.ts';
+import { stopRefusalIn } from '../../../catalog/plan/log-signs.ts';
 import { eventsOf, filesAt, type History } from '../history.ts';
 import type { Failure, FailureReason, Finding } from '../report.ts';
 import { outsideFiles } from '../rules/data-outside-pvc.ts';
@@ -78,6 +79,8 @@ function shutdownAdvice(finding: Finding, history: History): Advice {
     eventsOf(history, 'stopped').find(
       (event) => event.group === finding.object && event.killed.length > 0,
     ) ?? {};
+  const refusal = stopRefusalIn(lines);
+  if (refusal) return `The server has received SIGTERM, and has refused to stop. ${refusal.advice}`;
   const log = lines.join('\n');
   const arrived =
     'The log shows that SIGTERM has reached the server, so a longer grace period does not help while a client stays connected.';
