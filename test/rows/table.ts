@@ -3,6 +3,7 @@
 import { withoutLedger } from '../scenarios/scenario-ledger.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import { BACKUP_CELLS, MOVE_CELL } from './backup-cells.ts';
+import { POSTGRES_CELLS } from './postgres-cells.ts';
 import { REDIS_CELLS } from './redis-cells.ts';
 import { FURTHER_DATABASES, STOCK_DATABASES, type StockDatabase } from './stock-databases.ts';
 import { StockSet, type Row } from './stock-set.ts';
@@ -20,6 +21,7 @@ const CELLS: Readonly<Record<string, Cell>> = {
   why,
   ...BACKUP_CELLS,
   ...STOP_CELLS,
+  ...POSTGRES_CELLS,
   ...REDIS_CELLS,
   ...MOVE_CELL,
 };
@@ -39,6 +41,7 @@ const COLUMNS = selectedColumns();
 const FOR_ANY_PROGRAM = ['snapshot', 'without-snapshots', 'verify', 'move'];
 
 function hasColumn({ isSound, row: { database } }: StockSet, column: string): boolean {
+  if (column in POSTGRES_CELLS) return isSound && database.name === 'postgres-sidecar';
   if (column in REDIS_CELLS) return isSound && database === STOCK_DATABASES.redis;
   return isSound || !database.isUnknown || FOR_ANY_PROGRAM.includes(column);
 }

@@ -157,6 +157,9 @@ export class Command {
     // The file system of this machine is not that of a member's container.
     if (original.includes('end-of-search'))
       return { exitCode: 0, stdout: Buffer.from(site.search(original)), stderr: Buffer.alloc(0) };
+    // No server runs in a simulated pod, and one on this machine must not be asked.
+    if (original.includes('pg_isready'))
+      return { exitCode: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };
     if (original.includes('/proc/')) return await time.hold(this.#stop(original));
     let script = original;
     for (const { name, mountPath } of spec?.containers[0]?.volumeMounts ?? []) {

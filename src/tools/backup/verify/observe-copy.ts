@@ -25,14 +25,15 @@ import { titleOf } from '../objects/stored-objects.ts';
 import type { ReadBackup } from '../read/read-backup.ts';
 import { awaitWorkloads, belongsTo } from '../restore/await-members.ts';
 import { liveSet } from '../restore/in-place/restored-members.ts';
+import { recoveryWaitsOf, STILL_RECOVERING } from './plan/recovery-wait.ts';
 import { containerWithData } from './plan/server-crash.ts';
 import type { MemberResult, Observation } from './plan/verdict.ts';
 import type { VerificationScope } from './verification-scope.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4000;
 /**
- * How long to wait for pod statuses after the user's command. If the command has crashed a server,
- * the kubelet takes a few seconds to report that.
+ * How long to wait for pod statuses after a recovery or the user's command. If that has crashed a
+ * server, the kubelet takes a few seconds to report it.
  */
 const STATUS_DELAY_MS = 5000;
 /** The cause of a crash may precede a long stack trace. */
@@ -61,35 +62,70 @@ export async function observeCopy(
     obstacle = error.message;
     return [];
   });
+  const recoveries = await awaitRecoveries(cluster, working, work);
+  obstacle ??= recoveries.find(({ doubt }) => doubt)?.doubt;
   const members: MemberResult[] = [];
-  for (const pod of working) {
+  for (const pod of obstacle ? [] : working) {
     const isChecked = run !== undefined && checked.some((object) => belongsTo(object, pod));
-    const outcome = isChecked ? await runIn(cluster, { pod, run }, work) : { output: '' };
+    const container = containerWithData(pod)?.name ?? '';
+    const outcome = isChecked
+      ? await runIn(cluster, { pod, container, command: run }, work)
+      : { output: '' };
     members.push({ member: nameOf(pod), ...outcome });
     copy.onMember?.(members.at(-1)!);
   }
-  if (run !== undefined && !obstacle) await sleep(systemClock, STATUS_DELAY_MS, work.signal);
+  if (recoveries.length > 0 || (run !== undefined && !obstacle))
+    await sleep(systemClock, STATUS_DELAY_MS, work.signal);
   const seen = await lookAt(cluster.client, copy);
   work.signal.throwIfAborted();
   return { ...seen, obstacle, working, members };
 }
 
+/** Returns an item for each server that was still recovering. A doubt says that it never finished. */
+async function awaitRecoveries(cluster: OpenCluster, pods: readonly Pod[], work: OperationContext) {
+  const waits = pods.flatMap((pod) => recoveryWaitsOf(pod).map((wait) => ({ pod, ...wait })));
+  const recoveries: { doubt: string | undefined }[] = [];
+  for (const wait of waits) {
+    const server = `PostgreSQL in ${nameOf(wait.pod)}`;
+    let isRecovering = false;
+    const onOutput = (output: string) => {
+      if (isRecovering || !output.includes(STILL_RECOVERING)) return;
+      isRecovering = true;
+      work.warn(`waiting, because ${server} is still recovering`);
+    };
+    const { failure } = await runIn(cluster, { ...wait, onOutput }, work);
+    if (!isRecovering) continue;
+    recoveries.push({ doubt: failure && `${server} did not finish its recovery (${failure})` });
+    if (failure) break;
+  }
+  return recoveries;
+}
+
+interface CommandInPod {
+  readonly pod: Pod;
+  readonly container: string;
+  readonly command: string;
+  /** Receives the end of the output, whenever it grows. */
+  readonly onOutput?: (output: string) => void;
+}
+
 async function runIn(
   cluster: OpenCluster,
-  { pod, run }: { pod: Pod; run: string },
+  { pod, container, command, onOutput }: CommandInPod,
   work: OperationContext,
 ) {
   const exec = cluster.exec ?? ((call: ExecCommand) => execInPod(cluster.connection, call));
-  const container = containerWithData(pod)?.name ?? '';
   const target = { namespace: namespaceOf(pod), pod: nameOf(pod), container };
   const deadline = AbortSignal.timeout(timeoutOf(work));
   const signal = AbortSignal.any([work.signal, deadline]);
   let output = '';
-  const keep = (piece: Buffer) =>
-    (output = (output + piece.toString()).slice(-OUTPUT_CHARACTERS_MAX));
-  const onStdout = (piece: Buffer) => Promise.resolve(void keep(piece));
+  const keep = (piece: Buffer) => {
+    output = (output + piece.toString()).slice(-OUTPUT_CHARACTERS_MAX);
+    onOutput?.(output);
+  };
+  const onStdout = (piece: Buffer) => Promise.resolve(keep(piece));
   try {
-    const call = { ...target, command: ['sh', '-c', run], onStdout, signal };
+    const call = { ...target, command: ['sh', '-c', command], onStdout, signal };
     const { exitCode, stderr } = await exec(call);
     keep(stderr);
     return { exitCode, failure: exitCode === 0 ? undefined : `exit code ${exitCode}`, output };
