@@ -19,9 +19,17 @@ const scriptFor =
     return outputOf(argv, await runCommand(argv, { timeoutMs: 900_000 })).trim();
   };
 
+/** For the verbs whose output is of no interest. */
+const actionsFor =
+  (directory: string) =>
+  async (verb: string, ...args: readonly string[]) => {
+    await scriptFor(directory)(verb, ...args);
+  };
+
 /** Opens the running cluster of a directory. */
 export async function openRealCluster(directory: string, nodeCount = NODE_COUNT): Promise<Cluster> {
   const script = scriptFor(directory);
+  const act = actionsFor(directory);
   const api = new Api(join(directory, 'kubeconfig'));
   const loadImage = oncePerKey(async (name) => script('load', await imageArchive(name)));
   const install = ['install', '--image', 'localhost/ordinal:test', '--with', 'mongodb,cassandra'];
@@ -38,18 +46,12 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
     loadImages: async (names) => {
       await Promise.all(names.map(loadImage));
     },
-    loadArchive: async (path) => {
-      await script('load', path);
-    },
+    loadArchive: (path) => act('load', path),
     offerSharedVolume: () => Promise.resolve('shared'),
     filesOf: async ({ metadata }) => filesIn(`${disks}/${metadata.name}`),
     reach: (server) => script('forward', new URL(server).port),
-    cut: async (node) => {
-      await script('cut', node);
-    },
-    heal: async (node) => {
-      await script('heal', node);
-    },
+    cut: (node) => act('cut', node),
+    heal: (node) => act('heal', node),
     async signalPod({ spec, status }, signal) {
       const id = status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '') ?? '';
       const kill = ['ctr', '-n', 'k8s.io', 'tasks', 'kill', '-s', signal, id];
@@ -70,22 +72,13 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
       await until('the kubelet is back', () => probe().catch(() => false), SLOWLY);
     },
     startArgoCd: () => script('argo-cd').then(() => directory),
-    startAddonDrivers: async () => {
-      await script('addon-drivers');
-    },
+    startAddonDrivers: () => act('addon-drivers'),
     startSecond: () => startRealCluster(`${directory}-second`, 1),
     async startPeered() {
       const second = await startRealCluster(`${directory}-second`, 1, '--other-networks');
       await script('peer', `${directory}-second`);
       const servers = ['https://172.30.0.1:6443', 'https://172.30.1.1:6443'] as const;
-      const there = scriptFor(`${directory}-second`);
-      return {
-        ...second,
-        servers,
-        script: async (...words) => {
-          await there(...words);
-        },
-      };
+      return { ...second, servers, script: actionsFor(`${directory}-second`) };
     },
     controllerLog: () =>
       api.kubectl(['logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name', '--tail=300']),

@@ -53,11 +53,8 @@ export function createNetworkPolicyController(
     const policies = policyInformer.lister.list();
     if (policies.length === 0) return undefined;
     const members = resolvePolicyPods(podInformer.lister.list(), given, labelsOf);
-    return planPolicies({
-      policies,
-      members,
-      dns: dnsConnectionEnd(dnsAddress, labelsOf(DNS_NAMESPACE)),
-    });
+    const dns = dnsConnectionEnd(dnsAddress, labelsOf(DNS_NAMESPACE));
+    return planPolicies({ policies, members, dns });
   };
   let isStarted = false;
   let hasPolicies = false;
@@ -98,9 +95,8 @@ export function createNetworkPolicyController(
     },
     async start() {
       // A plan from partially synced caches would allow traffic that the previous server blocked.
-      await Promise.all(
-        [policyInformer, podInformer, namespaceInformer].map((informer) => informer.synced()),
-      );
+      const all = [policyInformer, podInformer, namespaceInformer];
+      await Promise.all(all.map((informer) => informer.synced()));
       isStarted = true;
       onPolicy();
       await notes.start();

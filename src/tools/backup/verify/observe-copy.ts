@@ -81,7 +81,7 @@ export async function observeCopy(
   return { ...seen, obstacle, working, members };
 }
 
-/** Returns an item for each server that was still recovering. A doubt says that it never finished. */
+/** Returns an item for each server that still recovered. A doubt says that it never finished. */
 async function awaitRecoveries(cluster: OpenCluster, pods: readonly Pod[], work: OperationContext) {
   const waits = pods.flatMap((pod) => recoveryWaitsOf(pod).map((wait) => ({ pod, ...wait })));
   const recoveries: { doubt: string | undefined }[] = [];
