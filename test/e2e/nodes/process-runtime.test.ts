@@ -6,8 +6,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { canProvideResolver } from '../../../src/cluster/host/resolver/provide-resolver.ts';
 import { skipWithout } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
 import { findNssWrapper } from '../../../src/cluster/node/runtime/process/resolver-variables.ts';
+import { follow } from '../support/kubectl.ts';
 import { pod, shell, WAIT_FOR_TERM } from '../support/manifests.ts';
-import { describeWithKubectl, ordinal, TestServer } from '../support/server.ts';
+import { describeWithKubectl, ordinal, ordinalWords, TestServer } from '../support/server.ts';
 import { until } from '../support/until.ts';
 
 function answering(text: string) {
@@ -142,13 +143,15 @@ spec:
 
   test('delete names the workload that holds a PVC, with a command that ends the wait', async () => {
     const env = server.environment;
-    const waiting = ordinal(['delete', 'pvc', 'data-db-0', '--allow-data-loss'], {
+    const waiting = follow(
+      [...ordinalWords, 'delete', 'pvc', 'data-db-0', '--allow-data-loss'],
       env,
-      timeoutMs: 20_000,
-    });
-    const { stderr } = await waiting;
+    );
+    const advice = () => /^ +.*ordinal\S* (delete .*)\n/m.exec(waiting.output())?.[1];
+    const words = await until('delete prints its advice', advice, { show: () => waiting.output() });
+    await waiting.stop();
+    const stderr = waiting.output();
     expect(stderr).toContain('statefulset/db still uses it');
-    const [, words = ''] = /^ +.*ordinal\S* (delete .*)$/m.exec(stderr) ?? [];
     // In a terminal, the user confirms the loss instead.
     const deletion = await ordinal([...words.split(' '), '--allow-data-loss'], { env });
     expect(deletion.code, stderr + deletion.stderr).toBe(0);
