@@ -1,5 +1,6 @@
 // Sets that are backed up, restored and verified in the middle of a rollout.
 import { describe, expect, test } from 'vitest';
+import { sleep, systemClock } from '../../../src/core/base/clock.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
 import { BAD_FILE, Crashes } from './crashes.ts';
@@ -140,6 +141,22 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
       expect(await app.restore({ inPlace: true })).toMatch(/^ok/);
       expect([app.images(), await app.read()]).toEqual(['db:1 db:1', 'old']);
     }));
+
+  test.for([{ inPlace: true }, { ordinal: 0 }])('that is only slow is awaited by %o', (options) =>
+    play(async (app) => {
+      await app.start({ spec: { replicas: 4 } });
+      await app.backUp();
+      const { onStart } = app.site;
+      app.site.onStart = async (pod) => {
+        await onStart(pod);
+        if (pod.metadata.name?.startsWith('db-')) await sleep(systemClock, 50_000);
+      };
+      await app.site.patch(app.set, { spec: { template: templateOf('db:2') } });
+      await app.stage.time.pass(10_000);
+      expect(await app.restore(options)).toMatch(/^ok: .*waiting, because the rollout/);
+      expect(await app.read()).toBe('old');
+    }),
+  );
 
   test.for([
     ['db:1', /^ok/, ['db:1 db:1', 'old']],

@@ -40,6 +40,7 @@ import { restoreDataRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import type { RestoredMember } from './restored-members.ts';
+import { planAfterRollout } from './unsafe-stops.ts';
 
 interface InPlace extends Pick<PreparedRestore, 'backup' | 'decision' | 'options' | 'refresh'> {
   readonly subject: SetName;
@@ -150,23 +151,19 @@ function userNames({ member, set, volumes, workloads }: RestoredMember): string[
 
 async function planAndReplace(
   cluster: OpenCluster,
-  {
-    backup,
-    subject,
-    decision,
-    options,
-    all,
-  }: InPlace & { readonly all: readonly ObjectToRestore[] },
+  restore: InPlace & { readonly all: readonly ObjectToRestore[] },
   work: OperationContext,
 ) {
+  const { backup, subject, decision, options, all } = restore;
   const { client } = cluster;
   const { namespace } = subject;
   const claims = all.flatMap(({ volume }) => volume?.claim ?? []);
   await awaitPodsOfDeletedNodes(client, { namespace, claims }, work);
-  let plan = await planInPlace(cluster, { backup, subject, decision }, work);
+  const planWith = (own: OperationContext) => planInPlace(cluster, restore, own);
+  let plan = await planAfterRollout(planWith, work);
   refuseOtherBackup(plan.members, { backup, options });
   if (await bindOwnVolumes(client, plan.members, work))
-    plan = await planInPlace(cluster, { backup, subject, decision }, { ...work, warn: () => {} });
+    plan = await planAfterRollout(planWith, { ...work, warn: () => {} });
   const { members, leftRunning } = await spareEmptyWorkloads(cluster, { ...plan, backup }, work);
   if (members.length === 0) return { leftRunning };
   const isStopped = (workload: KubernetesObject) => !leftRunning.includes(titleOf(workload));

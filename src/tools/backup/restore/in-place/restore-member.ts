@@ -20,7 +20,7 @@ import { restoreClaimRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
-import { refuseUnsafeStops } from './unsafe-stops.ts';
+import { planAfterRollout, refuseUnsafeStops } from './unsafe-stops.ts';
 
 export interface MemberName {
   readonly set: SetName;
@@ -64,9 +64,10 @@ export async function restoreMember(
     .map(({ claim }) => claim)
     .filter((claim) => claim.endsWith(`-${subject.name}-${ordinal}`));
   await awaitPodsOfDeletedNodes(cluster.client, { namespace: subject.namespace, claims }, work);
-  let plan = await planMember(cluster, { backup, ...member }, work);
+  const planWith = (own: OperationContext) => planMember(cluster, { backup, ...member }, own);
+  let plan = await planAfterRollout(planWith, work);
   if (await bindOwnVolumes(cluster.client, plan.members, work))
-    plan = await planMember(cluster, { backup, ...member }, work);
+    plan = await planAfterRollout(planWith, work);
   const { name, set, members } = plan;
   const { leftRunning } = await spareEmptyWorkloads(cluster, { backup, members }, work);
   if (leftRunning.length > 0) return { members: [], claims: [], leftRunning };

@@ -1,13 +1,35 @@
 // Refuses a restore that would take a healthy member down for good.
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { poll } from '../../../../core/client/poll.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { reasonsAgainstStop, type StopConcern } from '../../../stops/plan/stop-reasons.ts';
+import {
+  reasonsAgainstStop,
+  type StopConcern,
+  type StopReason,
+} from '../../../stops/plan/stop-reasons.ts';
 import { readNextPodFacts } from '../../../stops/read-next-pod.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { undoesFailedUpgrade } from './stuck-rollout.ts';
+
+const PLAN_INTERVAL_MS = 2000;
+
+class UnsafeStop extends OrdinalError {
+  readonly reason: StopReason;
+
+  constructor(reason: StopReason) {
+    const orWait = reason.isTransient ? '; if the rollout is only slow, wait for it' : '';
+    super('ORD_RESTORE_IN_PLACE', `nothing was changed, because ${reason.message}`, {
+      action: `${reason.action}, and restore again${orWait}`,
+    });
+    this.reason = reason;
+  }
+}
 
 /** Changes nothing. Throws OrdinalError `ORD_RESTORE_IN_PLACE`. */
 export async function refuseUnsafeStops(
@@ -17,6 +39,7 @@ export async function refuseUnsafeStops(
 ): Promise<void> {
   // A restore that has begun to write must be able to finish.
   if (members.some(({ unfinished }) => unfinished)) return;
+  const reasons: StopReason[] = [];
   for (const { set, member, volumes, surplus } of members) {
     const { pod } = member;
     if (!pod || !isUp(pod)) continue;
@@ -27,11 +50,33 @@ export async function refuseUnsafeStops(
     if (!undoesFailedUpgrade(facts, backup)) concerns.push('unproven-template');
     // A member that the backup lacks gets no data, and the restore does not need it to start.
     if (!surplus) concerns.push('no-node', 'missing-config');
-    const [reason] = reasonsAgainstStop(facts, concerns);
-    if (!reason) continue;
-    const message = `nothing was changed, because ${reason.message}`;
-    const orWait = reason.isTransient ? '; if the rollout is only slow, wait for it' : '';
-    const action = `${reason.action}, and restore again${orWait}`;
-    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+    reasons.push(...reasonsAgainstStop(facts, concerns));
   }
+  const reason = reasons.find(({ isTransient }) => !isTransient) ?? reasons[0];
+  if (reason) throw new UnsafeStop(reason);
+}
+
+/**
+ * Repeats a plan while a rollout that may only be slow is in its way. Each attempt reads the
+ * cluster again, because the rollout replaces the pods.
+ */
+export async function planAfterRollout<T>(
+  plan: (work: OperationContext) => Promise<T>,
+  work: OperationContext,
+): Promise<T> {
+  const said = new Set<string>();
+  const warn = (text: string) => {
+    if (!said.has(text)) work.warn(text);
+    said.add(text);
+  };
+  const attempt = () =>
+    plan({ ...work, warn }).catch((error: unknown) => {
+      if (!(error instanceof UnsafeStop) || !error.reason.isTransient) throw error;
+      warn(`waiting, because ${error.reason.message}. If it is stuck, ${error.reason.action}`);
+      return error;
+    });
+  const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), intervalMs: PLAN_INTERVAL_MS };
+  const { last } = await poll(attempt, (outcome) => !(outcome instanceof UnsafeStop), waiting);
+  if (last instanceof UnsafeStop) throw last;
+  return last;
 }
