@@ -35,8 +35,9 @@ const slowRecovery: Cell = async (set) => {
 };
 
 const failingRecovery: Cell = async (set) => {
-  // PostgreSQL gives up if this command ends with such an exit code.
-  const backup = await backUpWithRecovery(set, 'sleep 20; exit 200');
+  // PostgreSQL gives up after such an exit code. By then it already answers queries.
+  const command = 'case %f in *.history) exit 1;; esac; sleep 20; exit 200';
+  const backup = await backUpWithRecovery(set, command);
   const outcome = await verify(set, backup);
   expect(outcome.succeeded, 'a copy that never finishes its recovery is verified').toBe(false);
   expect(outcome.text).toContain(`${MEMBER} exited with 1`);

@@ -16,6 +16,7 @@ import type { ExecCommand, ExecOutcome } from '../../../src/core/client/exec.ts'
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { stopScript } from '../../../src/core/volume-copy/broken-script.ts';
+import { STILL_RECOVERING } from '../../../src/tools/backup/verify/plan/recovery-wait.ts';
 import { Network, type Outage, isMoment, type Moment } from './network.ts';
 import { GROUP } from './random-cluster.ts';
 import type { Site } from './site.ts';
@@ -157,8 +158,8 @@ export class Command {
     // The file system of this machine is not that of a member's container.
     if (original.includes('end-of-search'))
       return { exitCode: 0, stdout: Buffer.from(site.search(original)), stderr: Buffer.alloc(0) };
-    // No server runs in a simulated pod, and one on this machine must not be asked.
-    if (original.includes('pg_isready'))
+    // No server runs in a simulated pod.
+    if (original.includes(STILL_RECOVERING))
       return { exitCode: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };
     if (original.includes('/proc/')) return await time.hold(this.#stop(original));
     let script = original;

@@ -40,6 +40,7 @@ const STATUS_DELAY_MS = 5000;
 const LOG_LIMITS = { tailLines: '200', limitBytes: `${2 ** 20}` };
 /** A node that is lost does not answer. */
 const LOG_MS_MAX = 10_000;
+const TIMED_OUT = 'timed out';
 
 export interface RestoredCopy extends VerificationScope {
   readonly backup: ReadBackup;
@@ -95,7 +96,8 @@ async function awaitRecoveries(cluster: OpenCluster, pods: readonly Pod[], work:
     };
     const { failure } = await runIn(cluster, { ...wait, onOutput }, work);
     if (!isRecovering) continue;
-    recoveries.push({ doubt: failure && `${server} did not finish its recovery (${failure})` });
+    const advice = failure === TIMED_OUT ? ', so raise --timeout' : `: ${failure}`;
+    recoveries.push({ doubt: failure && `${server} had not finished its recovery${advice}` });
     if (failure) break;
   }
   return recoveries;
@@ -131,7 +133,7 @@ async function runIn(
     return { exitCode, failure: exitCode === 0 ? undefined : `exit code ${exitCode}`, output };
   } catch (error) {
     work.signal.throwIfAborted();
-    return { failure: deadline.aborted ? 'timed out' : errorMessage(error), output };
+    return { failure: deadline.aborted ? TIMED_OUT : errorMessage(error), output };
   }
 }
 

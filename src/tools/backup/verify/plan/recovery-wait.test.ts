@@ -1,55 +1,63 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import { recoveryWaitsOf, STILL_RECOVERING } from './recovery-wait.ts';
 
-const podOf = (...containers: Container[]) => ({ metadata: {}, spec: { containers } }) as Pod;
+const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }];
+const podOf = (...containers: Container[]) =>
+  ({ metadata: {}, spec: { containers, volumes } }) as Pod;
 const SERVER = { name: 'db', image: 'postgres:17' };
 
-/** Runs the wait with a `pg_isready` that ends with these exit codes, one after another. */
-function wait(codes: number[], { container = {}, env = {}, status = 'starting' } = {}) {
-  const folder = mkdtempSync(join(tmpdir(), 'recovery-'));
-  writeFileSync(join(folder, 'postmaster.pid'), `1\n${status}\n`);
-  writeFileSync(join(folder, 'codes'), `${codes.join('\n')}\n`);
-  const stubs = `exec 3<codes; sleep() { :; }; pg_isready() { echo "$*" >args; read -r code <&3; return "$code"; }`;
-  const { command } = recoveryWaitsOf(podOf({ ...SERVER, ...container }))[0]!;
-  const output = execFileSync('sh', ['-c', `${stubs}; ${command}`], {
-    cwd: folder,
-    env: { PATH: process.env['PATH'], PGDATA: folder, ...env },
-  });
-  const port = /-p (\S+)/.exec(readFileSync(join(folder, 'args'), 'utf8'))?.[1];
-  return { rounds: String(output).split(STILL_RECOVERING).length - 1, port };
+const pidFile = (state: string) => ({ 'postmaster.pid': `1\n/data\n5432\n${state.padEnd(8)}\n` });
+
+/** Whether the command waits for a data directory with these files. */
+function waitsFor(files: Record<string, string>, { below = '', isNamed = false } = {}): boolean {
+  const cwd = mkdtempSync(join(tmpdir(), 'recovery-'));
+  const mountPath = join(cwd, "it's $(data)");
+  const directory = join(mountPath, below);
+  mkdirSync(directory, { recursive: true });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
+  const server = { ...SERVER, volumeMounts: [{ name: 'data', mountPath }] };
+  const { command } = recoveryWaitsOf(podOf(server))[0]!;
+  const env = { PATH: process.env['PATH'], PGDATA: isNamed ? directory : undefined };
+  const output = execFileSync('sh', ['-c', `sleep() { exit; }; ${command}`], { cwd, env });
+  return String(output).includes(STILL_RECOVERING);
 }
 
-it('asks the server, and neither its sidecar nor another database', () => {
+it('concerns the server, and neither its sidecar nor another database', () => {
   const dumps = { ...SERVER, name: 'dumps', command: ['sh', '-c', 'pg_dump -h db; sleep 3600'] };
   const pod = podOf(dumps, { name: 'cache', image: 'redis:7' }, SERVER);
   expect(recoveryWaitsOf(pod).map(({ container }) => container)).toEqual(['db']);
 });
 
-describe.skipIf(process.platform === 'win32')('the wait', () => {
-  it.for([
-    ['the server accepts connections', [1, 1, 0], 2],
-    ['the server has ended', [1, 2], 1],
-    ['the image lacks pg_isready', [127], 0],
-  ] as const)('ends when %s', ([, codes, rounds]) => {
-    expect(wait([...codes]).rounds).toBe(rounds);
-  });
-
-  it('does not hold up a standby that never accepts connections', () => {
-    expect(wait([1, 0], { status: 'standby ' }).rounds).toBe(0);
-  });
+describe.skipIf(process.platform === 'win32')('the command', () => {
+  const RECOVERY = { 'recovery.signal': '' };
+  const STANDBY = { 'standby.signal': '' };
 
   it.for([
-    ['5432', [], {}],
-    ['5432', [{ containerPort: 8008 }, { containerPort: 5432 }], {}],
-    ['6000', [{ containerPort: 8008 }, { containerPort: 6000, name: 'postgres' }], {}],
-    ['6000', [{ containerPort: 6000 }], {}],
-    ['7000', [{ containerPort: 8008 }], { PGPORT: '7000' }],
-  ] as const)('finds the port %s among %j with %j', ([port, ports, env]) => {
-    expect(wait([0], { container: { ports }, env }).port).toBe(port);
+    ['a recovery after a crash', pidFile('starting')],
+    ['a recovery from an archive that answers queries', { ...pidFile('ready'), ...RECOVERY }],
+    ['a standby that is not consistent yet', { ...pidFile('starting'), ...STANDBY }],
+  ] as const)('waits for %s', ([, files]) => {
+    expect(waitsFor(files)).toBe(true);
   });
+
+  it.for([
+    ['a server that has recovered', pidFile('ready')],
+    ['a standby', { ...pidFile('ready'), ...STANDBY, ...RECOVERY }],
+    ['a standby that never accepts connections', { ...pidFile('standby'), ...STANDBY }],
+    ['a directory in which no server runs', RECOVERY],
+  ] as const)('does not wait for %s', ([, files]) => {
+    expect(waitsFor(files)).toBe(false);
+  });
+
+  it.for([{ below: 'pgdata' }, { below: 'pgroot/18/data' }, { below: 'a/b/c/d/e', isNamed: true }])(
+    'finds the directory with %o',
+    (place) => {
+      expect(waitsFor(pidFile('starting'), place)).toBe(true);
+    },
+  );
 });
