@@ -45,7 +45,7 @@ test.each([
 
 test.each([
   ["Writing initial AOF, can't exit.", /preStop hook that repeats the signal/],
-  ["Error trying to save the DB, can't exit.", /is writable and has room/],
+  ["Error trying to save the DB, can't exit.", /cannot save its snapshot/],
 ])('the refusal "%s" is quoted, and the entry point is not blamed', (text, advice) => {
   const refusal = `1:S 04 Jan 2027 18:42:49.043 # ${text}`;
   const later = Array.from({ length: 20 }, (_, index) => `1:S * Background job ${index} is done`);

@@ -40,7 +40,7 @@ export const REDIS = {
     {
       sign: /Error trying to save the DB, can't exit/,
       advice:
-        'It does so if it cannot save its snapshot. Make sure that its directory is writable and has room.',
+        'It does so if it cannot save its snapshot. Its log has the reason just before that line. Usually, its directory is not writable or has no room.',
     },
   ],
   protocol: {
