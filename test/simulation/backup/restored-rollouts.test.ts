@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { sleep, systemClock } from '../../../src/core/base/clock.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
+import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
 import { BAD_FILE, Crashes } from './crashes.ts';
 import {
@@ -32,6 +33,20 @@ const verify = (app: SmallApplication) =>
   app.run(({ cluster, work }) =>
     verifyBackup(cluster, { from: app.location, withoutIsolation: true, ...work }),
   );
+
+const AWAITED = /^ok: .*waiting, because the rollout/;
+
+async function beginSlowRollout(app: SmallApplication) {
+  await app.start({ spec: { replicas: 4 } });
+  await app.backUp();
+  const { onStart } = app.site;
+  app.site.onStart = async (pod) => {
+    await onStart(pod);
+    if (pod.metadata.name?.startsWith('db-')) await sleep(systemClock, 50_000);
+  };
+  await app.site.patch(app.set, { spec: { template: templateOf('db:2') } });
+  await app.stage.time.pass(10_000);
+}
 
 const crashOnBadFiles = (app: SmallApplication) => new Crashes(app.stage, app.site);
 
@@ -144,17 +159,20 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
 
   test.for([{ inPlace: true }, { ordinal: 0 }])('that is only slow is awaited by %o', (options) =>
     play(async (app) => {
-      await app.start({ spec: { replicas: 4 } });
-      await app.backUp();
-      const { onStart } = app.site;
-      app.site.onStart = async (pod) => {
-        await onStart(pod);
-        if (pod.metadata.name?.startsWith('db-')) await sleep(systemClock, 50_000);
-      };
-      await app.site.patch(app.set, { spec: { template: templateOf('db:2') } });
-      await app.stage.time.pass(10_000);
-      expect(await app.restore(options)).toMatch(/^ok: .*waiting, because the rollout/);
+      await beginSlowRollout(app);
+      expect(await app.restore(options)).toMatch(AWAITED);
       expect(await app.read()).toBe('old');
+    }),
+  );
+
+  test.for([{ inPlace: true }, { ordinal: 0 }])('that is only slow passes a dry run: %o', (how) =>
+    play(async (app) => {
+      await beginSlowRollout(app);
+      const options = { from: app.location, set: 'sts/db', ...how };
+      const preview = app.run(({ cluster, work }) =>
+        previewRestore(cluster, { ...options, ...work }),
+      );
+      expect([await preview, await app.read()]).toEqual([expect.stringMatching(AWAITED), 'new']);
     }),
   );
 

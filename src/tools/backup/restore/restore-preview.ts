@@ -32,6 +32,7 @@ import { planInPlace } from './in-place/in-place-plan.ts';
 import { missingMembers, planMember } from './in-place/restore-member.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
 import { setOfMember } from './in-place/set-of-member.ts';
+import { planAfterRollout } from './in-place/unsafe-stops.ts';
 import { objectsToCreate } from './isolated/isolate-copy.ts';
 import { collectionOf } from './objects/create-objects.ts';
 import { userAdditionsPatch, differsFromLiveObject } from './objects/existing-objects.ts';
@@ -95,19 +96,15 @@ async function previewApplication(
   const previewOf = (objects: PreviewedObject[]) => ({ backup: backup.name, decision, objects });
   if (set && extent.of === 'member') {
     const { ordinal } = extent;
-    const { members } = await planMember(
-      cluster,
-      { backup, set: setOfMember(backup, set, ordinal), ordinal },
-      work,
-    );
+    const member = { backup, set: setOfMember(backup, set, ordinal), ordinal };
+    const { members } = await planAfterRollout((own) => planMember(cluster, member, own), work);
     await checkFreeSpace(cluster, { backup, members }, work);
     await warnOfEmptyWorkloads(cluster.client, { backup, members }, work);
     return previewOf(members.flatMap(replacedClaims));
   }
   if (set && extent.of === 'all-data') {
-    const { members, missing } = await planInPlace(
-      cluster,
-      { backup, subject: set, decision },
+    const { members, missing } = await planAfterRollout(
+      (own) => planInPlace(cluster, { backup, subject: set, decision }, own),
       work,
     );
     await checkFreeSpace(cluster, { backup, members }, work);
