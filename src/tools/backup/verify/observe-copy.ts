@@ -96,8 +96,9 @@ async function awaitRecoveries(cluster: OpenCluster, pods: readonly Pod[], work:
     };
     const { failure } = await runIn(cluster, { ...wait, onOutput }, work);
     if (!isRecovering) continue;
-    const advice = failure === TIMED_OUT ? ', so raise --timeout' : `: ${failure}`;
-    recoveries.push({ doubt: failure && `${server} had not finished its recovery${advice}` });
+    // The wait also ends with the container, whose own exit the verdict reports.
+    const when = failure === TIMED_OUT ? 'within --timeout' : 'when it was last seen';
+    recoveries.push({ doubt: failure && `${server} had not finished its recovery ${when}` });
     if (failure) break;
   }
   return recoveries;
