@@ -82,8 +82,12 @@ export async function observeCopy(
   return { ...seen, obstacle, working, members };
 }
 
-/** Returns an item for each server that still recovered. A doubt says that it never finished. */
-async function awaitRecoveries(cluster: OpenCluster, pods: readonly Pod[], work: OperationContext) {
+/** Returns an item for each server that was recovering. A doubt says that it never finished. */
+export async function awaitRecoveries(
+  cluster: OpenCluster,
+  pods: readonly Pod[],
+  work: OperationContext,
+) {
   const waits = pods.flatMap((pod) => recoveryWaitsOf(pod).map((wait) => ({ pod, ...wait })));
   const recoveries: { doubt: string | undefined }[] = [];
   for (const wait of waits) {
@@ -95,7 +99,11 @@ async function awaitRecoveries(cluster: OpenCluster, pods: readonly Pod[], work:
       work.warn(`waiting, because ${server} is still recovering`);
     };
     const { failure } = await runIn(cluster, { ...wait, onOutput }, work);
-    if (!isRecovering) continue;
+    if (!isRecovering) {
+      if (failure)
+        work.warn(`warning: it was not checked that ${server} has recovered: ${failure}`);
+      continue;
+    }
     // The wait also ends with the container, whose own exit the verdict reports.
     const when = failure === TIMED_OUT ? 'within --timeout' : 'when it was last seen';
     recoveries.push({ doubt: failure && `${server} had not finished its recovery ${when}` });
