@@ -25,7 +25,7 @@ import { titleOf } from '../objects/stored-objects.ts';
 import type { ReadBackup } from '../read/read-backup.ts';
 import { awaitWorkloads, belongsTo } from '../restore/await-members.ts';
 import { liveSet } from '../restore/in-place/restored-members.ts';
-import { recoveryWaitsOf, STILL_RECOVERING } from './plan/recovery-wait.ts';
+import { NO_SERVER_FOUND, recoveryWaitsOf, STILL_RECOVERING } from './plan/recovery-wait.ts';
 import { containerWithData } from './plan/server-crash.ts';
 import type { MemberResult, Observation } from './plan/verdict.ts';
 import type { VerificationScope } from './verification-scope.ts';
@@ -48,6 +48,8 @@ export interface RestoredCopy extends VerificationScope {
   readonly namespace: string;
   readonly run?: string | undefined;
   readonly onMember?: ((result: MemberResult) => void) | undefined;
+  /** Receives a clause that says what the result does not cover. */
+  readonly onCaveat: (clause: string) => void;
 }
 
 export async function observeCopy(
@@ -63,7 +65,7 @@ export async function observeCopy(
     obstacle = error.message;
     return [];
   });
-  const recoveries = await awaitRecoveries(cluster, working, work);
+  const recoveries = await awaitRecoveries(cluster, { ...copy, pods: working }, work);
   obstacle ??= recoveries.find(({ doubt }) => doubt)?.doubt;
   const members: MemberResult[] = [];
   for (const pod of obstacle ? [] : working) {
@@ -85,7 +87,7 @@ export async function observeCopy(
 /** Returns an item for each server that was recovering. A doubt says that it never finished. */
 export async function awaitRecoveries(
   cluster: OpenCluster,
-  pods: readonly Pod[],
+  { pods, onCaveat }: Pick<RestoredCopy, 'onCaveat'> & { readonly pods: readonly Pod[] },
   work: OperationContext,
 ) {
   const waits = pods.flatMap((pod) => recoveryWaitsOf(pod).map((wait) => ({ pod, ...wait })));
@@ -98,10 +100,12 @@ export async function awaitRecoveries(
       isRecovering = true;
       work.warn(`waiting, because ${server} is still recovering`);
     };
-    const { failure } = await runIn(cluster, { ...wait, onOutput }, work);
+    const { failure, output } = await runIn(cluster, { ...wait, onOutput }, work);
     if (!isRecovering) {
-      if (failure)
-        work.warn(`warning: it was not checked that ${server} has recovered: ${failure}`);
+      const cause = output.includes(NO_SERVER_FOUND)
+        ? 'its container shows no readable postmaster.pid'
+        : failure;
+      if (cause) onCaveat(`it was not checked that ${server} has recovered: ${cause}`);
       continue;
     }
     // The wait also ends with the container, whose own exit the verdict reports.

@@ -35,8 +35,6 @@ import { withScratchNamespace, type ScratchNamespace } from './scratch-namespace
 interface Attempt extends RestoredCopy {
   readonly withoutIsolation?: boolean | undefined;
   readonly storageClass?: string | undefined;
-  /** Receives a limit of the isolation that does not prevent the verification. */
-  readonly onCaveat: (clause: string) => void;
   /** Called before the copy is deleted. */
   readonly onSeen: (seen: Observation) => void;
 }

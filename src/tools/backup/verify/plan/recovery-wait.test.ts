@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
-import { recoveryWaitsOf, STILL_RECOVERING } from './recovery-wait.ts';
+import { NO_SERVER_FOUND, recoveryWaitsOf, STILL_RECOVERING } from './recovery-wait.ts';
 
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }];
 const podOf = (...containers: Container[]) =>
@@ -13,8 +13,8 @@ const SERVER = { name: 'db', image: 'postgres:17' };
 
 const pidFile = (state: string) => ({ 'postmaster.pid': `1\n/data\n5432\n${state.padEnd(8)}\n` });
 
-/** Whether the command waits for a data directory with these files. */
-function waitsFor(files: Record<string, string>, { below = '', isNamed = false } = {}): boolean {
+/** What the command prints for a data directory with these files. */
+function outputFor(files: Record<string, string>, { below = '', isNamed = false } = {}): string {
   const cwd = mkdtempSync(join(tmpdir(), 'recovery-'));
   const mountPath = join(cwd, "it's $(data)");
   const directory = join(mountPath, below);
@@ -24,7 +24,7 @@ function waitsFor(files: Record<string, string>, { below = '', isNamed = false }
   const { command } = recoveryWaitsOf(podOf(server))[0]!;
   const env = { PATH: process.env['PATH'], PGDATA: isNamed ? directory : undefined };
   const output = execFileSync('sh', ['-c', `sleep() { exit; }; ${command}`], { cwd, env });
-  return String(output).includes(STILL_RECOVERING);
+  return String(output).trim();
 }
 
 it('concerns the server, and neither its sidecar nor another database', () => {
@@ -42,22 +42,26 @@ describe.skipIf(process.platform === 'win32')('the command', () => {
     ['a recovery from an archive that answers queries', { ...pidFile('ready'), ...RECOVERY }],
     ['a standby that is not consistent yet', { ...pidFile('starting'), ...STANDBY }],
   ] as const)('waits for %s', ([, files]) => {
-    expect(waitsFor(files)).toBe(true);
+    expect(outputFor(files)).toBe(STILL_RECOVERING);
   });
 
   it.for([
     ['a server that has recovered', pidFile('ready')],
     ['a standby', { ...pidFile('ready'), ...STANDBY, ...RECOVERY }],
     ['a standby that never accepts connections', { ...pidFile('standby'), ...STANDBY }],
-    ['a directory in which no server runs', RECOVERY],
   ] as const)('does not wait for %s', ([, files]) => {
-    expect(waitsFor(files)).toBe(false);
+    expect(outputFor(files)).toBe('');
+  });
+
+  it('says so if it finds no server', () => {
+    expect(outputFor(RECOVERY)).toBe(NO_SERVER_FOUND);
+    expect(outputFor(pidFile('starting'), { below: 'a/b/c/d/e' })).toBe(NO_SERVER_FOUND);
   });
 
   it.for([{ below: 'pgdata' }, { below: 'pgroot/18/data' }, { below: 'a/b/c/d/e', isNamed: true }])(
     'finds the directory with %o',
     (place) => {
-      expect(waitsFor(pidFile('starting'), place)).toBe(true);
+      expect(outputFor(pidFile('starting'), place)).toBe(STILL_RECOVERING);
     },
   );
 });

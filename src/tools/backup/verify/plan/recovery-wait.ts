@@ -6,6 +6,8 @@ import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
 
 /** What the command of a wait prints whenever it finds the server still recovering. */
 export const STILL_RECOVERING = 'ordinal: still recovering';
+/** What it prints if it cannot tell, because it can read no file of a running server. */
+export const NO_SERVER_FOUND = 'ordinal: no server found';
 
 /** Where images and charts put the data directory, relative to the mount path of its volume. */
 const DEPTHS = ['', '/*', '/*/*', '/*/*/*'];
@@ -33,13 +35,16 @@ function commandFor({ volumeMounts = [] }: Container, { spec }: Pod): string {
     .filter(({ name }) => isClaim(name))
     .flatMap(({ mountPath }) => DEPTHS.map((depth) => shellQuote(mountPath) + depth));
   const files = ['"${PGDATA:-.}"', ...directories].map((path) => `${path}/postmaster.pid`);
-  return `recovers() {
+  return `found=
+recovers() {
   for file in ${files.join(' ')}; do
-    [ -f "$file" ] || continue
+    [ -r "$file" ] || continue
+    found=true
     grep -qx starting "$file" && return
     [ -e "\${file%/*}/recovery.signal" ] && [ ! -e "\${file%/*}/standby.signal" ] && return
   done
   return 1
 }
-while recovers; do echo '${STILL_RECOVERING}'; sleep 2; done`;
+while recovers; do echo '${STILL_RECOVERING}'; sleep 2; done
+[ "$found" ] || echo '${NO_SERVER_FOUND}'`;
 }
