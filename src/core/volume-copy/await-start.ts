@@ -32,6 +32,7 @@ const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
  * FailedPrecondition for this, but few drivers use it.
  */
 const IN_USE = /already (mounted|published)|in use|busy|FailedPrecondition/i;
+const MISSING_VOLUME = /persistentvolume "([^"]+)" not found/;
 
 export interface AwaitedHelper {
   readonly namespace: string;
@@ -114,6 +115,7 @@ class HelperWatch {
 
   async #onUnschedulable(reason: string): Promise<void> {
     this.obstacle = reason;
+    if (await this.#concernsEarlierClaim(reason)) return this.#nodeWait.reset();
     const { node } = this.#helper;
     const { isHopeless, news } = await this.#nodeWait.judge({ reason, node });
     if (news) this.#report(news);
@@ -123,6 +125,16 @@ class HelperWatch {
       `cannot be scheduled: ${reason}`,
       isFull ? fullNodeAdvice(node) : undefined,
     );
+  }
+
+  /**
+   * After an outage, the scheduler may still see an earlier PVC of the same name, whose volume is
+   * gone. It tries the pod again when it has seen the new PVC.
+   */
+  async #concernsEarlierClaim(reason: string): Promise<boolean> {
+    const missing = MISSING_VOLUME.exec(reason)?.[1];
+    if (!missing) return false;
+    return (await this.#readClaims()).every((claim) => claim?.spec?.volumeName !== missing);
   }
 
   /**
@@ -187,17 +199,21 @@ class HelperWatch {
   }
 
   async #warningsOf(pod: Pod | undefined): Promise<Event[]> {
-    const { namespace, job, claims } = this.#helper;
+    const { namespace, job } = this.#helper;
     const selection = { namespace, fieldSelector: 'type=Warning' };
     const list = await this.#client.resource(events).list(selection).catch(ignoring(isForbidden));
-    const api = this.#client.resource(persistentVolumeClaims);
-    const found = await Promise.all(
-      claims.map((name) => api.get({ namespace, name }).catch(ignoring(isNotFound))),
-    );
-    const unbound = found.filter((claim) => claim?.status?.phase !== 'Bound');
+    const unbound = (await this.#readClaims()).filter((claim) => claim?.status?.phase !== 'Bound');
     const uids = new Set([pod, ...unbound].flatMap((object) => (object ? uidOf(object) : [])));
     return (list?.items ?? []).filter(
       ({ involvedObject: { uid = '' } }) => uid === job.uid || uids.has(uid),
+    );
+  }
+
+  #readClaims() {
+    const { namespace, claims } = this.#helper;
+    const api = this.#client.resource(persistentVolumeClaims);
+    return Promise.all(
+      claims.map((name) => api.get({ namespace, name }).catch(ignoring(isNotFound))),
     );
   }
 
