@@ -162,6 +162,8 @@ const rollouts: readonly Problem[] = [
   {
     name: 'verify-fails',
     reasons: ['MemberVerifies'],
+    says: [/or roll back/],
+    declines: /roll back/,
     async cause({ db }) {
       await (await db.start(2, { spec: { hooks: REFUSES_2 } })).progress('Complete');
       await db.apply({ version: '2' });
