@@ -22,7 +22,13 @@ const joiningCopy: Scenario & Pick<Problem, 'declines'> = {
     const copying = ['restore', source, db.word, '--new-namespace', rehearsal.name];
     const { code, stderr } = await runOrdinal(stage, ...copying);
     expect(code, stderr).toBe(1);
-    await paste(stage, quotedIn(stderr));
+    const advised = quotedIn(stderr);
+    if (stage.cluster.kind === 'real') {
+      await expect(paste(stage, advised)).rejects.toThrow(
+        /does not enforce NetworkPolicies.*add --may-reach-original/,
+      );
+      await paste(stage, [`${advised.at(-1)} --may-reach-original`]);
+    } else await paste(stage, advised);
     await db.copyIn(rehearsal).running([0, 1]);
     await db.copyIn(rehearsal).expectData([0, 1]);
   },
