@@ -84,6 +84,15 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     expect(actionTexts(led(set, [leading(buildMember(set, 0))]))).toEqual(['update-claims web-3']);
   });
 
+  it('OS-308: are kept for a member that has left and returns while no ready member leads', () => {
+    const spec = { ...wantedAgain, podManagementPolicy: 'Parallel' };
+    const set = buildDatabase([{ ...WEB_3, left: true }], spec);
+    const broken = leading(buildMember(set, 0, { state: 'unready' }));
+    for (const decided of [leaderless(set, [buildMember(set, 0)]), led(set, [broken])]) {
+      expect([actionTexts(decided), claimOwners(decided)]).toEqual([['create web-3'], {}]);
+    }
+  });
+
   it('OS-308: are kept if the spec includes the member again before it has left', () => {
     const set = buildDatabase([WEB_3], wantedAgain);
     const decided = led(set, [leading(buildMember(set, 0))]);
