@@ -8,7 +8,7 @@ import { until } from '../e2e/support/until.ts';
 import { CLOUD_DRIVER } from '../real/storage/disks.ts';
 import { NODE_OBJECT_KINDS, RETURNING_CONFIG_MAP } from './addons.ts';
 import { TIMEOUT } from './backups.ts';
-import type { Cluster } from './cluster.ts';
+import { outputOf, type Cluster } from './cluster.ts';
 import { deleteNamespace } from './installed-applications.ts';
 import { applySchedule, type PrintedSchedule } from './printed-schedule.ts';
 import { resticStorage } from './restic-storage.ts';
@@ -250,18 +250,14 @@ async function restoreDeleted({ location, gone }: Story, second: Cluster, files:
   const { api } = second;
   const listed = await api.ordinal(['backup', 'list', location]);
   const [, held = 'no backup is held'] = /^(\S+) is held/m.exec(listed) ?? [];
-  const expiring = async () => {
-    const plan = await api.ordinal([
-      'backup',
-      'prune',
-      location,
-      '--keep=1',
-      '--dry-run',
-      '--output=json',
-    ]);
-    return (JSON.parse(plan) as { deleted: string[] }).deleted;
+  const expectExpiry = async (expires: boolean) => {
+    const command = ['backup', 'prune', location, '--keep=1', '--dry-run', '--output=json'];
+    const plan = await api.tryOrdinal(command);
+    const { deleted } = JSON.parse(outputOf(command, plan)) as { deleted: string[] };
+    // The command says there why it keeps a backup.
+    expect(deleted.includes(held), `${held}\n${plan.stderr}`).toBe(expires);
   };
-  expect(await expiring()).not.toContain(held);
+  await expectExpiry(false);
 
   const subject = [`namespace/${gone.name}`, '--storage-class=standard'];
   await api.ordinal(['restore', location, ...subject, ...TIMEOUT]);
@@ -269,7 +265,7 @@ async function restoreDeleted({ location, gone }: Story, second: Cluster, files:
   await inWorkload(second, gone, 'sts/db', 'cat /data/db-0-day-1');
 
   await api.ordinal(['backup', 'release', `${location}/${held}`, '-n', gone.name]);
-  expect(await expiring()).toContain(held);
+  await expectExpiry(true);
 }
 
 /** A Job that a sidecar keeps active ends at its deadline, and the next one starts. */
