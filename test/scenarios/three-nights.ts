@@ -254,7 +254,7 @@ async function restoreDeleted({ location, gone }: Story, second: Cluster, files:
     const command = ['backup', 'prune', location, '--keep=1', '--dry-run', '--output=json'];
     const plan = await api.tryOrdinal(command);
     const { deleted } = JSON.parse(outputOf(command, plan)) as { deleted: string[] };
-    // The command says there why it keeps a backup.
+    // The command prints its reason for keeping a backup to stderr.
     expect(deleted.includes(held), `${held}\n${plan.stderr}`).toBe(expires);
   };
   await expectExpiry(false);
