@@ -3,7 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { hasGnuTar } from '../simulation/backup/small-application.ts';
 import { COLUMN_NAMES, outcomesOf, type ColumnName } from './columns.ts';
 import { manifestsOf, ROUTINE, ROWS_OF_TABLE, SOUND_SETS, type Expected } from './sound-sets.ts';
-import { TWINS } from './unsound-twins.ts';
+import { BACKUP_TWINS } from './twins/backups.ts';
+import { MOVE_TWINS } from './twins/moves.ts';
+import { RESTORE_TWINS } from './twins/restores.ts';
+
+const TWINS = { ...BACKUP_TWINS, ...RESTORE_TWINS, ...MOVE_TWINS };
 
 type Cell = readonly [column: ColumnName, text: string];
 

@@ -1,0 +1,46 @@
+// Unsound applications whose data a backup would lack, or a stop would lose.
+import { dataAt, edited, PASSES, shell, type Twin } from './twin.ts';
+
+const LOSES = /loses its data/;
+const STOPS = { apply: LOSES, scale: LOSES, restart: LOSES, 'delete-pod': LOSES, move: LOSES };
+const PARTIAL = /^partial: the database is not in the backup/;
+
+export const BACKUP_TWINS: Readonly<Record<string, Twin>> = {
+  'a PostgreSQL beside its PVC': {
+    manifests: edited('subpath', { server: dataAt('/data') }),
+    empty: /./,
+    refusals: {
+      ...STOPS,
+      snapshot: PARTIAL,
+      'without-snapshots': PARTIAL,
+      verify: /has started with an empty database/,
+      'in-place': LOSES,
+    },
+  },
+  'a Secret that moves PostgreSQL off its PVC': {
+    manifests: edited('pgdata-secret', { config: { dir: '/hidden/data' } }),
+    empty: /./,
+    refusals: { ...STOPS, lint: PASSES, snapshot: PARTIAL },
+  },
+  'a Redis with an append-only file beside its PVC': {
+    manifests: edited('redis-dir', { server: { args: ['--appendonly', 'yes'] } }),
+    empty: /./,
+    refusals: { snapshot: PARTIAL, verify: /has started with an empty database/ },
+  },
+  'that Redis in a script, but only in a verification': {
+    manifests: edited('redis-dir', {
+      server: shell('umask 77; exec redis-server --appendonly yes'),
+    }),
+    empty: /./,
+    refusals: { snapshot: PASSES, verify: /has started with an empty database/ },
+  },
+  'a ZooKeeper whose transaction log is in /datalog': {
+    manifests: edited('zookeeper-own-config', { server: dataAt('/data') }),
+    refusals: { restart: /transaction log in \/datalog/, move: /transaction log in \/datalog/ },
+  },
+  'a config server with its PVC at /data/db': {
+    manifests: edited('configsvr-default', { server: dataAt('/data/db') }),
+    empty: /./,
+    refusals: { 'delete-pod': /in \/data\/configdb/ },
+  },
+};

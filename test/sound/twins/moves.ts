@@ -1,0 +1,79 @@
+// Unsound applications that a move would harm.
+import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
+import { manifestsOf } from '../sound-sets.ts';
+import { CONF, dataAt, edited, PASSES, sentinelSet, shell, type Twin } from './twin.ts';
+
+const separated = (manifests: KubernetesObject[], cause: RegExp) => ({
+  manifests,
+  refusals: { move: cause },
+});
+
+const CLICKHOUSE_SHARDS =
+  '<clickhouse><remote_servers><all><shard><replica><host>db-0.db</host></replica>' +
+  '<replica><host>db-1.db</host></replica></shard></all></remote_servers></clickhouse>';
+
+export const MOVE_TWINS: Readonly<Record<string, Twin>> = {
+  'a Galera cluster': separated(
+    edited('client-url', {
+      server: { image: 'bitnami/mariadb-galera:11', ...dataAt('/bitnami/mariadb'), command: [] },
+      config: { MARIADB_GALERA_CLUSTER_ADDRESS: 'gcomm://db-0.db' },
+    }),
+    /Galera/,
+  ),
+  'a PostgreSQL with repmgr': separated(
+    edited('client-url', {
+      server: {
+        image: 'bitnami/postgresql-repmgr:17',
+        ...dataAt('/bitnami/postgresql'),
+        command: [],
+      },
+      config: { REPMGR_PRIMARY_HOST: 'db-0.db' },
+    }),
+    /repmgr/,
+  ),
+  'a NATS with routes in a Secret': separated(
+    edited('redis-secret', {
+      replicas: 2,
+      server: { image: 'bitnami/nats:2', args: ['-c', '/etc/db/nats.conf'] },
+      config: { 'nats.conf': 'cluster {\n routes = [\n  nats://a:hidden@db-0.db:6222\n ]\n}' },
+    }),
+    /NATS/,
+  ),
+  'a ClickHouse with shards': separated(
+    edited('monitor-target', {
+      server: {
+        image: 'bitnami/clickhouse:25',
+        command: [],
+        args: [],
+        volumeMounts: [...dataAt('/bitnami/clickhouse').volumeMounts, CONF],
+      },
+      config: { 'cluster.xml': CLICKHOUSE_SHARDS },
+    }),
+    /shards of ClickHouse/,
+  ),
+  'an unknown program that lists its members': separated(
+    edited('client-url', { config: { NODES: 'db-0.db:7000,db-1.db:7000' } }),
+    /nothing shows that the server ignores that list/,
+  ),
+  'Sentinel as a sidecar': separated(edited('sentinel-command', { replicas: 2 }), /Sentinel/),
+  'Sentinel in a script': separated(
+    edited('unused-sentinel', {
+      server: shell('cp /etc/db/* /tmp; cd /tmp; redis-sentinel sentinel.conf & exec redis-server'),
+    }),
+    /Sentinel/,
+  ),
+  'Sentinel as a set of its own': separated(
+    [...manifestsOf('empty-replica'), sentinelSet('default')],
+    /Sentinel in Pod default\/watch-0/,
+  ),
+  'Sentinel in another namespace': separated(
+    [...manifestsOf('empty-replica'), sentinelSet('kube-public')],
+    /Sentinel in StatefulSet kube-public\/watch/,
+  ),
+  'a setting that has changed since the first move': {
+    manifests: manifestsOf('own-region'),
+    elsewhere: edited('own-region', { config: { REGION: 'b' } }).slice(0, 1),
+    editedAbroad: edited('own-region', { config: { REGION: 'c' } }).slice(0, 1),
+    refusals: { move: PASSES, 'move-back': /ConfigMap conf differs/ },
+  },
+};
