@@ -1,16 +1,14 @@
 // Finds out whether an idle server uses the files on its PVC. CouchDB, for example, opens a
 // database without writing to it (`init` in couch_bt_engine.erl of apache/couchdb).
 import type { Pod } from '../../core/api/generated/types.ts';
-import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
-import { withTimeout } from '../../core/base/with-timeout.ts';
-import { execInPod } from '../../core/client/exec.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { locateContainerPath, SECRET_PATH } from '../catalog/plan/data/data-directories.ts';
 import type { DataOutside } from '../catalog/plan/data/data-outside.ts';
 import { mustHaveFiles } from '../catalog/plan/data/persistence.ts';
+import { askContainer } from './ask-container.ts';
 import { containerStatusOf } from './plan/lost-data.ts';
 
 interface IdleServer {
@@ -20,35 +18,20 @@ interface IdleServer {
   readonly names: readonly string[];
 }
 
-/** The search reads the directories of an image, which takes a few seconds at most. */
-const SEARCH_MS_MAX = 20_000;
-/** Without these, a search would find nothing, which must not be taken for its answer. */
-const HAS_TOOLS = 'find / -prune -exec stat -c %Y {} + >/dev/null && find / -quit';
-const END = 'end-of-search';
-
 /**
  * For a server whose PVC has only files from before its start. It uses them if its directory is a
  * link to the PVC, or if it must have files and has none elsewhere. False if that cannot be seen,
  * as in an image without a shell.
  */
 export async function usesFilesOnPvc(
-  { connection, exec = (call) => execInPod(connection, call) }: OpenCluster,
+  cluster: OpenCluster,
   idle: IdleServer,
   work: OperationContext,
 ): Promise<boolean> {
   const { pod, outside, names } = idle;
   const { server, directory } = outside;
-  const ask = async (script: string) => {
-    const outcome = await exec({
-      namespace: namespaceOf(pod),
-      pod: nameOf(pod),
-      container: server.container.name,
-      command: ['sh', '-c', `${HAS_TOOLS} && { ${script}; echo ${END}; }`],
-      signal: withTimeout(work.signal, SEARCH_MS_MAX),
-    }).catch(() => work.signal.throwIfAborted());
-    const lines = outcome?.stdout.toString().trim().split('\n');
-    return lines?.pop() === END ? lines : undefined;
-  };
+  const ask = (script: string) =>
+    askContainer(cluster, { pod, container: server.container, script }, work);
   if (directory.path === SECRET_PATH) return false;
   const named = `-type f \\( ${names.map((name) => `-name ${shellWord(name)}`).join(' -o ')} \\)`;
   const seen = await ask(
