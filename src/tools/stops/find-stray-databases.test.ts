@@ -24,7 +24,7 @@ function setUp(given: Partial<Container>[] = [{}], runtime = 'containerd') {
     return join(top, container, path);
   };
   const busybox = execFileSync('sh', ['-c', 'command -v busybox']).toString().trim();
-  for (const { name, volumeMounts } of containers) {
+  for (const { name, volumeMounts = [] } of containers) {
     fs.copyFileSync(busybox, place('/bin/busybox', name));
     for (const program of ['sh', 'find', 'stat', 'date', 'head', 'readlink'])
       fs.symlinkSync('busybox', place(`/bin/${program}`, name));
