@@ -12,10 +12,9 @@ import type { Runnable } from '../../core/base/runnable.ts';
 import { unlessAborted } from '../../core/client/abort.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { EventRecorder } from '../../core/client/controller-context.ts';
+import { OUTDATED } from './plan/outdated-crd.ts';
 import type { Plan, PlanStage } from './plan/snapshot.ts';
 
-/** The type and reason of the condition, and the reason of the event. */
-const OUTDATED = 'OutdatedCRD';
 /** An outdated CRD is read more often, because somebody is probably about to replace it. */
 const PERIOD_MS = { current: 60_000, outdated: 10_000 };
 /** The first syncs wait for the schema at most this long. */

@@ -375,6 +375,7 @@ export const ordinalSetStatusFields = {
           deleteClaims: flag('True if whenScaled applies to its PVCs.'),
           left: flag('True if its hooks.leave has succeeded.'),
           dismissed: flag('True if the controller will not recreate it after the leader is lost.'),
+          dueTime: text('Since when its new pod has waited for a ready leader, after it has left.'),
         }),
         describedOptional(
           'Members that are extra or being removed, until they are gone and another one leads.',

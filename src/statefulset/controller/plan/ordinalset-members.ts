@@ -4,6 +4,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { withGuard } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
+import { leaderWaitOfReturning } from './leader/removed-members.ts';
 import { deletionOf, type Member, type MemberDecision } from './member.ts';
 import { isLeaving } from './membership/hooks.ts';
 import { joinCall, planJoining } from './membership/join.ts';
@@ -46,6 +47,9 @@ export function planOrdinalSetMember(
   const leaving =
     pod && isLeaving(snapshot.set, pod) && !mayInterrupt && planLeaving(snapshot, pod, members);
   if (leaving) return leaving;
+
+  const election = !pod && leaderWaitOfReturning(snapshot, podName);
+  if (election) return blocking([], election);
 
   const migration = pod && member.unavailable ? undefined : migrationOf(snapshot, member);
   if (migration) return planMigration(member, migration);

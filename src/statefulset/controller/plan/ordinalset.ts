@@ -9,6 +9,7 @@ import { planDrain } from './leader/drain.ts';
 import { rivalLeadersDueMs } from './leader/leader-record.ts';
 import { noLeaderDueMs } from './leader/no-leader.ts';
 import {
+  isReturnWait,
   planReleasedClaims,
   ordinalsNeededForLeader,
   withRemovedMembers,
@@ -98,6 +99,7 @@ export function withOrdinalSetSteps(
     nextMigrationPollMs(snapshot, stages) ?? progress.dueAtMs,
     wanted.dueAtMs,
     creation.dueAtMs,
+    ...creation.waits.filter(isReturnWait).map(({ opensAtMs }) => opensAtMs),
     quorumMs,
     drainMs,
     leaderMs > snapshot.nowMs ? leaderMs : undefined,

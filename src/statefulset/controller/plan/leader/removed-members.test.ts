@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isSurgeMember } from '../identity.ts';
 import {
   buildOrdinalSet,
@@ -13,7 +14,7 @@ import {
   ownerPod,
   storedClaim,
 } from '../testing/rules-test-kit.ts';
-import { actionTexts, buildMember } from '../testing/set-builder.ts';
+import { actionTexts, buildMember, NOW_MS } from '../testing/set-builder.ts';
 import type { LeaderRecord } from './leader-record.ts';
 
 const DELETE = { whenScaled: 'Delete', whenDeleted: 'Retain' };
@@ -84,15 +85,6 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     expect(actionTexts(led(set, [leading(buildMember(set, 0))]))).toEqual(['update-claims web-3']);
   });
 
-  it('OS-308: are kept for a member that has left and returns while no ready member leads', () => {
-    const spec = { ...wantedAgain, podManagementPolicy: 'Parallel' };
-    const set = buildDatabase([{ ...WEB_3, left: true }], spec);
-    const broken = leading(buildMember(set, 0, { state: 'unready' }));
-    for (const decided of [leaderless(set, [buildMember(set, 0)]), led(set, [broken])]) {
-      expect([actionTexts(decided), claimOwners(decided)]).toEqual([['create web-3'], {}]);
-    }
-  });
-
   it('OS-308: are kept if the spec includes the member again before it has left', () => {
     const set = buildDatabase([WEB_3], wantedAgain);
     const decided = led(set, [leading(buildMember(set, 0))]);
@@ -111,7 +103,7 @@ describe('OS-321: the PVCs of a member that is removed', () => {
   it('stay in status.leader.departing while the spec includes the member again but it has no pod yet', () => {
     const set = buildDatabase([WEB_3], { replicas: 4 });
     const decided = leaderless(set, [buildMember(set, 0, { state: 'unready' })]);
-    expect(decided.status.leader?.departing).toEqual([{ name: 'web-3' }]);
+    expect(decided.status.leader?.departing).toEqual([WEB_3]);
   });
 
   it('are released when the set is scaled to zero, and never under Retain', () => {
@@ -119,6 +111,80 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     expect(actionTexts(leaderless(none, []))).toEqual(['update-claims web-3']);
     const retained = buildDatabase([WEB_3], { persistentVolumeClaimRetentionPolicy: undefined });
     expect(actionTexts(led(retained, [leading(buildMember(retained, 0))]))).toEqual([]);
+  });
+});
+
+describe('OS-308: a member that has left, and is wanted again while no ready member leads', () => {
+  const LEFT = { ...WEB_3, left: true };
+  const parallel = { ...wantedAgain, podManagementPolicy: 'Parallel' };
+  const dueFor = (ms: number) => ({ ...LEFT, dueTime: formatTime(NOW_MS - ms) });
+  const withoutLeader = (set: AnySet) => [
+    leaderless(set, [buildMember(set, 0)]),
+    led(set, [leading(buildMember(set, 0, { state: 'unready' }))]),
+  ];
+
+  it('gets new PVCs if a leader is ready by the time that its pod is due', () => {
+    const set = buildDatabase([LEFT], wantedAgain);
+    const blocked = leaderless(set, [buildMember(set, 0, { state: 'unready' })]);
+    expect(blocked.status.leader?.departing).toEqual([LEFT]);
+    const later = buildDatabase(blocked.status.leader?.departing, wantedAgain);
+    const decided = led(later, [leading(buildMember(later, 0))]);
+    expect(actionTexts(decided)).toEqual(['update-claims web-3']);
+    expect(claimOwners(decided)).toEqual({ 'data-web-3': ['Pod web-3'] });
+  });
+
+  it.each([
+    [LEFT, 0],
+    [dueFor(29_000), 29_000],
+  ])('waits for a leader, and records when its pod became due (%#)', (member, waitedMs) => {
+    for (const decided of withoutLeader(buildDatabase([member], parallel))) {
+      expect(actionTexts(decided)).toEqual([]);
+      expect(decided.waits.map(({ gate }) => gate)).toContain('ReturnNeedsLeader');
+      expect(decided.status.leader?.departing).toEqual([dueFor(waitedMs)]);
+      expect(decided.dueAtMs).toBeLessThanOrEqual(NOW_MS - waitedMs + 30_000);
+    }
+  });
+
+  it('gets new PVCs if a leader becomes ready during that wait', () => {
+    const set = buildDatabase([dueFor(20_000)], wantedAgain);
+    expect(actionTexts(led(set, [leading(buildMember(set, 0))]))).toEqual(['update-claims web-3']);
+  });
+
+  it.each([
+    ['after 30 s', 30_000],
+    ['if the clock was set back', -3_600_000],
+  ])('returns on its old PVCs %s, and is recorded until its pod exists', (_, waitedMs) => {
+    const set = buildDatabase([dueFor(waitedMs)], parallel);
+    for (const decided of withoutLeader(set)) {
+      expect([actionTexts(decided), claimOwners(decided)]).toEqual([['create web-3'], {}]);
+      expect(decided.status.leader?.departing).toEqual([dueFor(waitedMs)]);
+    }
+    const back = led(set, [leading(buildMember(set, 0)), buildMember(set, 3)]);
+    expect([claimOwners(back), back.status.leader?.departing]).toEqual([{}, undefined]);
+  });
+
+  it('does not wait if it keeps its PVCs in any case, or is recreated for the election', () => {
+    const retained = { ...wantedAgain, persistentVolumeClaimRetentionPolicy: undefined };
+    for (const set of [
+      buildDatabase([LEFT], retained),
+      buildDatabase([WEB_3], wantedAgain),
+      buildDatabase([LEFT]),
+    ]) {
+      expect(actionTexts(leaderless(set, [buildMember(set, 0)]))).toEqual(['create web-3']);
+    }
+  });
+
+  it('does not wait while the CRD is too old to store when the wait began', () => {
+    const set = buildDatabase([LEFT], wantedAgain);
+    const conditions = [{ type: 'OutdatedCRD', status: 'True' }];
+    const outdated = { ...set, status: { ...set.status, conditions } };
+    expect(actionTexts(leaderless(outdated, [buildMember(set, 0)]))).toEqual(['create web-3']);
+  });
+
+  it('gets a new wait after it was scaled down again', () => {
+    const set = buildDatabase([dueFor(20_000)]);
+    const decided = leaderless(set, [buildMember(set, 0)], { forMs: 0 });
+    expect(decided.status.leader?.departing).toEqual([LEFT]);
   });
 });
 

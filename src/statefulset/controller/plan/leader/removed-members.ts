@@ -6,10 +6,12 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { claimsOfOrdinal } from '../claim-changes.ts';
 import { isSurgeMember, ordinalOf, parsePodName } from '../identity.ts';
 import { hasLeft, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
 import { pendingLeaves } from '../membership/restart-to-leave.ts';
+import { hasOutdatedCrd } from '../outdated-crd.ts';
 import {
   blocksCreation,
   claimMatchesPolicy,
@@ -17,9 +19,10 @@ import {
   retentionPolicy,
 } from '../retention.ts';
 import { withSurge } from '../rollout/surge.ts';
-import type { Plan, Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
+import type { Plan, Snapshot, MemberTask, Wait } from '../snapshot.ts';
+import { podWaitKey, setWaitKey, waitTargetOf } from '../waits/waits.ts';
 import type { LeaderRecord } from './leader-record.ts';
-import { electionLeftMs, hasWorkingLeader, needsTakeOver } from './take-over.ts';
+import { ELECTION_MS, electionLeftMs, hasWorkingLeader, needsTakeOver } from './take-over.ts';
 
 type RemovedMember = NonNullable<LeaderRecord['departing']>[number];
 
@@ -105,10 +108,33 @@ export function planReleasedClaims(snapshot: Snapshot): MemberTask[] {
   return gone.flatMap((member) => claimReleaseTaskOf(snapshot, member) ?? []);
 }
 
+/**
+ * OS-308: the wait of a member that has left and whose new pod is due. Its application may refuse
+ * its old PVCs, but they are deleted only under a ready leader, so the set gets time to elect one.
+ */
+export function leaderWaitOfReturning(snapshot: Snapshot, podName: string): Wait | undefined {
+  const asked = { ...snapshot, set: snapshot.asked ?? snapshot.set };
+  const member = recorded(asked).find(({ name, left }) => left && name === podName);
+  if (!member || isDataElsewhere(asked) || !claimReleaseTaskOf(asked, member)) return undefined;
+  if (!hasItsData(asked, member) || ordinalsNeededForLeader(asked).includes(ordinalIn(member)))
+    return undefined;
+  // The API server may drop `dueTime`, and the wait would never end.
+  if (hasOutdatedCrd(asked.set)) return undefined;
+  const { nowMs } = snapshot;
+  const sinceMs = parseTime(member.dueTime) ?? nowMs;
+  const opensAtMs = sinceMs + ELECTION_MS;
+  if (opensAtMs <= nowMs || isFutureTime(sinceMs, nowMs)) return undefined;
+  const gate = 'ReturnNeedsLeader';
+  const waitsFor = waitTargetOf(gate, setWaitKey(snapshot));
+  return { object: podWaitKey(podName), gate, waitsFor, sinceMs, opensAtMs };
+}
+
+export const isReturnWait = ({ gate }: Wait) => gate === 'ReturnNeedsLeader';
+
 /** The plan with `status.leader.departing`. */
 export function withRemovedMembers(asked: Snapshot, decided: Plan): Plan {
   if (!asked.leader) return decided;
-  const departing = removedMembers(asked, withSurge(asked).set, decided.stages);
+  const departing = removedMembers(asked, withSurge(asked).set, decided);
   if (departing.length === 0) return decided;
   return { ...decided, status: { ...decided.status, leader: { ...asked.leader, departing } } };
 }
@@ -117,11 +143,7 @@ export function withRemovedMembers(asked: Snapshot, decided: Plan): Plan {
  * Computes `status.leader.departing`, which is stored before `stages` are carried out. `asked` has
  * the set as the user wrote it, and `surged` is that set with the extra members of an update.
  */
-function removedMembers(
-  asked: Snapshot,
-  surged: AnySet,
-  stages: readonly PlanStage[],
-): RemovedMember[] {
+function removedMembers(asked: Snapshot, surged: AnySet, { stages, waits }: Plan): RemovedMember[] {
   const { set, pods } = asked;
   const isWanted = (ordinal: number) => desiredOrdinals(set).indexOf(ordinal) >= 0;
   const actions = stages.flatMap(({ tasks }) => tasks.flatMap((task) => task.actions));
@@ -150,9 +172,12 @@ function removedMembers(
   const stillPending = (member: RemovedMember): RemovedMember[] => {
     if (isDataElsewhere(asked)) return claimReleaseTaskOf(asked, member) ? [member] : [];
     if (!hasItsData(asked, member)) return [];
-    // A member that is back in the spec keeps its PVCs. Its name stays in the record, because it
-    // may be scaled down again before it has a pod.
-    return [isWanted(ordinalIn(member)) ? { name: member.name } : member];
+    // The record stays until the member has a pod, also if it is back in the spec. Until then, a
+    // leader may still become ready, or the member may be scaled down again.
+    const { dueTime, ...rest } = member;
+    if (desiredOrdinals(surged).indexOf(ordinalIn(member)) < 0) return [rest];
+    const isDue = waits.some((wait) => isReturnWait(wait) && wait.object === podWaitKey(rest.name));
+    return [isDue ? { ...rest, dueTime: dueTime ?? formatTime(asked.nowMs) } : member];
   };
   // Record extra members before their pods are created, because one could be elected and then lost
   // while no controller is running.

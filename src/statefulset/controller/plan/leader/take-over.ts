@@ -17,7 +17,7 @@ import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
 import { isLeaderPod } from './leader-record.ts';
 
 /** How long a set that has lost its leader gets to elect a new one. */
-const ELECTION_MS = 30_000;
+export const ELECTION_MS = 30_000;
 
 export const electionLeftMs = ({ lostLeader }: Snapshot) =>
   lostLeader ? ELECTION_MS - lostLeader.forMs : 0;

@@ -72,6 +72,7 @@ const CAUSES: Partial<Record<GateName, (object: string, target: string) => strin
   HookRefused: (pod) => `you to delete ${pod}, in which hooks cannot run`,
   HeirMissing: (pod) => `a ready member that can take over from the leader, ${pod}`,
   LeaderBroken: (pod) => `another member to take over from the unhealthy leader, ${pod}`,
+  ReturnNeedsLeader: (pod) => `a ready leader, so that ${pod} can return with new PVCs`,
   MemberResizes: (pod) => `${pod} to be resized in place`,
   VolumeGrows: (claim) => `${claim} to be expanded`,
   VolumeMigrates: (pod) => `the data of ${pod} to be copied to the new storage class`,

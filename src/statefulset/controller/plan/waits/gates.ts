@@ -126,6 +126,12 @@ export const GATES = {
       'The leader is unhealthy and may be the only member with all the ' +
       'data, so another member must become the leader first.',
   },
+  ReturnNeedsLeader: {
+    rule: 'OS-308',
+    field: 'status.leader.name',
+    wanted: 'a ready member',
+    why: 'The member has left, and gets new PVCs only if a ready member leads. It waits for up to 30 s.',
+  },
   MemberResizes: {
     rule: 'OS-316',
     field: 'status.conditions[PodResizePending]',

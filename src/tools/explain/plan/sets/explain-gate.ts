@@ -287,6 +287,12 @@ function tellOrdinal(
         message: `it keeps running until ${name} has joined, because the quorum needs its vote`,
         opens: `wait for ${name}`,
       };
+    case 'ReturnNeedsLeader':
+      return {
+        message:
+          "it has left the application's cluster, and its old PVCs are deleted only if a ready member leads",
+        opens: 'wait for a leader; without one, the member returns on its old PVCs after 30 s',
+      };
     case 'LeaderBroken':
       if (!pods.some((pod) => isLeaderPod(set, pod))) {
         return {
