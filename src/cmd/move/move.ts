@@ -72,7 +72,13 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     commandOptions: clusterArguments(other),
   };
   const isBack = options.back === true;
-  const request = { from: isBack ? second : first, to: isBack ? first : second, name, isBack };
+  const moveOptions = [
+    `--to=${options.to}`,
+    ...(options.otherKubeconfig ? ['--other-kubeconfig', options.otherKubeconfig] : []),
+    ...(isBack ? ['--back'] : []),
+  ];
+  const [from, to] = isBack ? [second, first] : [first, second];
+  const request = { from, to, name, isBack, moveOptions };
   const settings = settingsOf(options);
   let passed = 0;
   const onPassed = (bytes: number) => void (passed += bytes);

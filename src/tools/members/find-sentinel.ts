@@ -9,8 +9,10 @@ import { configMaps, deployments, secrets, statefulSets } from '../../core/api/r
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
-import { databasesOfSet } from './plan/databases-of-set.ts';
-import { looksLikeSentinel, sentinelOf } from './plan/sentinels.ts';
+import { runsRedis } from './plan/databases-of-set.ts';
+import { memberSettingsOf } from './plan/member-settings.ts';
+import { looksLikeSentinel, watcherOf, type Watcher } from './plan/sentinels.ts';
+import { servicesAmong } from './plan/service-hosts.ts';
 
 interface Surroundings {
   /** The pods and the other objects in the namespace of the set. */
@@ -23,16 +25,17 @@ export async function findSentinel(
   client: Client,
   set: AnySet,
   near: Surroundings,
-): Promise<string | undefined> {
-  if (!databasesOfSet(set).some(({ protocol }) => protocol?.name === 'redis')) return undefined;
-  const beside = sentinelOf(set, near.pods, near.objects);
-  if (beside) return beside;
+): Promise<Watcher | undefined> {
+  if (!runsRedis(set, memberSettingsOf(set, near.objects).used)) return undefined;
+  const beside = watcherOf(set, near.pods, near.objects);
+  if (beside?.namesSet) return beside;
   const workloads: KubernetesObject[] = [];
   for (const kind of [statefulSets, deployments] as ResourceDefinition[]) {
     const list = await listAll(client.resource(kind), {}).catch(ignoring(isNotFoundOrForbidden));
-    workloads.push(...(list?.items.filter(looksLikeSentinel) ?? []));
+    const running = list?.items.filter((workload) => podWorkloadOf(workload).replicas > 0);
+    workloads.push(...(running?.filter(looksLikeSentinel) ?? []));
   }
-  const configs: KubernetesObject[] = [];
+  const configs: KubernetesObject[] = servicesAmong(near.objects);
   for (const workload of workloads) {
     const used = podReferences({ metadata: {}, spec: podWorkloadOf(workload).pod } as Pod);
     const read = async (kind: ResourceDefinition, names: ReadonlySet<string>) => {
@@ -47,5 +50,6 @@ export async function findSentinel(
     await read(configMaps, used.configMaps);
     await read(secrets, used.secrets);
   }
-  return sentinelOf(set, workloads, configs);
+  const far = watcherOf(set, workloads, configs);
+  return far?.namesSet ? far : (beside ?? far);
 }

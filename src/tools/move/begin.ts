@@ -132,7 +132,7 @@ export async function beginMove(
       .catch(ignoring(isNotFound));
     return false;
   }
-  for (const remark of [...doubts, ...moveWarningsOf(survey)]) options.warn(remark);
+  for (const remark of [...doubts, ...moveWarningsOf(survey, options)]) options.warn(remark);
   await createTargetObjects(route, survey, options.warn);
   const away = await ensureTargetSet(route, survey, options);
   const record: MoveRecord = {

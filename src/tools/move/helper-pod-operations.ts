@@ -34,6 +34,7 @@ import { mountRequestsOf } from '../backup/objects/claim-users.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
 import { warnOfEmptyVolumes } from '../stops/find-any-file.ts';
 import { hasOwnFilesOnPvc } from '../stops/find-own-files.ts';
+import { findStrayDatabases } from '../stops/find-stray-databases.ts';
 import { COPIES_FOR_LABEL } from './plan/claim-users.ts';
 import type { VolumeCopySession, CopyRequest, PodOperations } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
@@ -98,6 +99,7 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
       }
     },
     hasOwnFiles: (site, search) => hasOwnFilesOnPvc(clusterOf(site), search, options),
+    findStrayDatabases: (site, members) => findStrayDatabases(clusterOf(site), members, options),
     open: (order) => openCopy(order, { ...options, requests: requestsOf(order) }),
     runHook: (site, run) => runHook(clusterOf(site).connection, run, signal),
   };

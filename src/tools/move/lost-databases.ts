@@ -12,13 +12,13 @@ import type { PodOperations } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
 
 /**
- * Returns the warnings, and throws OrdinalError `ORD_MOVE_REFUSED`. A dry run has no `operations`,
+ * Returns the warnings, and throws OrdinalError `ORD_MOVE_REFUSED`. A dry run has no `hasOwnFiles`,
  * because it starts no helper pod.
  */
 export async function refuseLostDatabases(
   site: MoveCluster,
   { set, pods, claims }: SideView,
-  operations?: Pick<PodOperations, 'hasOwnFiles'>,
+  operations: Partial<Pick<PodOperations, 'hasOwnFiles' | 'findStrayDatabases'>> = {},
 ): Promise<readonly string[]> {
   const examined: PodWithDataOutside[] = [];
   const members = pods.filter((pod) => isControlledBy(pod, set));
@@ -26,13 +26,17 @@ export async function refuseLostDatabases(
     const { pod, outside } = found;
     if (!hasFilesToLose(pod, outside)) continue;
     const member = memberOf(set, ordinalOf(pod), pod);
-    const isOnPvc = await operations?.hasOwnFiles(site, { ...found, member, claims });
+    const isOnPvc = await operations.hasOwnFiles?.(site, { ...found, member, claims });
     const finding: PodWithDataOutside = isOnPvc ? { ...found, look: 'found' } : found;
     examined.push(finding);
     if (actionsOn(finding).move !== 'refuse') continue;
     const { message, action } = lossOnStop(pod, outside);
-    const unseen = operations ? '' : '; a dry run does not look for its files on the PVC';
+    const unseen = operations.hasOwnFiles
+      ? ''
+      : '; a dry run does not look for its files on the PVC';
     throw new OrdinalError('ORD_MOVE_REFUSED', message, { action: action + unseen });
   }
+  const [stray] = (await operations.findStrayDatabases?.(site, members)) ?? [];
+  if (stray) throw new OrdinalError('ORD_MOVE_REFUSED', stray.message, { action: stray.action });
   return stopLossesOf(examined, 'move').warnings;
 }

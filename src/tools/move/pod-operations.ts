@@ -1,11 +1,12 @@
 // The operations that a move performs inside pods. The simulation replaces them.
-import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
 import type { PassResult } from '../../core/volume-copy/agent/frames.ts';
 import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
 import type { EmptinessResult } from '../../core/volume-guard/plan/judge-emptiness.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { HookRun } from '../../core/workload/run-hook.ts';
 import type { FileSearch } from '../stops/find-own-files.ts';
+import type { Obstacle } from './plan/pre-move-state.ts';
 import type { MoveCluster } from './site.ts';
 
 export interface CopyEndpoint {
@@ -55,6 +56,8 @@ export interface PodOperations {
   tryOut(order: CopyRequest): Promise<void>;
   /** Whether the running database has its files on the PVCs. */
   hasOwnFiles(site: MoveCluster, search: FileSearch): Promise<boolean>;
+  /** Looks into the pods whose PVCs are empty, for database files that a stop would erase. */
+  findStrayDatabases?(site: MoveCluster, pods: readonly Pod[]): Promise<readonly Obstacle[]>;
   /** Nothing is written before the first pass. */
   open(order: CopyRequest): Promise<VolumeCopySession>;
   /** Throws with the hook's output if it fails. */

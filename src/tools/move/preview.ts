@@ -61,7 +61,8 @@ export async function preview(
   const { set } = situation;
   const survey = await surveyClusters(request, set);
   refuseObstacles(survey, settings);
-  const doubts = await refuseLostDatabases(request.from, survey.source);
+  const { hasOwnFiles: _withHelperPod, ...looks } = operations;
+  const doubts = await refuseLostDatabases(request.from, survey.source, looks);
   const targetClaims = await checkAdmission(request, survey, { ...settings, operations });
   const concerns = concernsOf(survey, settings);
   refuseUnconfirmable(concerns);
@@ -76,6 +77,10 @@ export async function preview(
     ordinals: membersOf(record).toReversed(),
     objects: [...objects, ...exported, `${set.kind}/${nameOf(set)}`],
     targetClaims,
-    remarks: [...concerns.map(({ warning }) => warning), ...doubts, ...moveWarningsOf(survey)],
+    remarks: [
+      ...concerns.map(({ warning }) => warning),
+      ...doubts,
+      ...moveWarningsOf(survey, settings),
+    ],
   };
 }

@@ -1,7 +1,13 @@
 // One of the two clusters of a move, and what is read there.
 import type { ManagedFieldsEntry, Node, Pod } from '../../core/api/generated/types.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
-import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import {
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
 import {
   conflict,
   ignoring,
@@ -43,6 +49,17 @@ export const objectNameOf = ({ namespace, name }: SetName) => ({ namespace, name
 
 export async function readSet(site: MoveCluster, name: SetName): Promise<AnySet | undefined> {
   return await setClientOf(site, name).get(objectNameOf(name)).catch(ignoring(isNotFound));
+}
+
+/** Returns undefined if the kind is not served or is forbidden. */
+export async function visible<T extends KubernetesObject>(
+  { client }: MoveCluster,
+  kind: ResourceDefinition<T>,
+  namespace?: string,
+): Promise<readonly T[] | undefined> {
+  const selection = namespace === undefined ? {} : { namespace };
+  return (await listAll(client.resource(kind), selection).catch(ignoring(isNotFoundOrForbidden)))
+    ?.items;
 }
 
 interface SetChange {

@@ -8,21 +8,18 @@ import { ignoring, isNotFoundOrForbidden, isNotFound } from '../../core/api/meta
 import { serviceExports } from '../../core/api/multicluster/service-resources.ts';
 import { type AnySet, isSet } from '../../core/api/ordinal/any-set.ts';
 import { annotationOf, hasMovedGate, MOVED_FROM } from '../../core/api/ordinal/move-record.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { storageClasses } from '../../core/api/resources.ts';
-import { listAll } from '../../core/client/list-all.ts';
 import { overrideVariantsOf } from '../../core/workload/plan/pod-specs.ts';
 import { readSetObjects } from '../backup/objects/read-objects.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
 import { setObjects } from '../backup/objects/set-objects.ts';
-import { findSentinel } from '../members/find-sentinel.ts';
-import { membershipOf } from '../members/plan/membership.ts';
 import { compareConfigs } from './compare-configs.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
 import type { PreMoveState } from './plan/pre-move-state.ts';
-import type { SideView } from './plan/view.ts';
 import { readLinkState } from './read-link.ts';
-import { objectNameOf, readSideView, setClientOf, type MoveCluster } from './site.ts';
+import { readMembers } from './read-members.ts';
+import { readWorkloads } from './read-workloads.ts';
+import { objectNameOf, readSideView, setClientOf, visible, type MoveCluster } from './site.ts';
 
 interface Autoscaler extends KubernetesObject {
   readonly spec?: { readonly scaleTargetRef?: { readonly kind: string; readonly name: string } };
@@ -38,17 +35,8 @@ export interface MoveEndpoints {
   readonly to: MoveCluster;
   readonly name: SetName;
   readonly isBack?: boolean;
-}
-
-/** Returns undefined if the kind is not served or is forbidden. */
-async function visible<T extends KubernetesObject>(
-  { client }: MoveCluster,
-  kind: ResourceDefinition<T>,
-  namespace?: string,
-): Promise<readonly T[] | undefined> {
-  const selection = namespace === undefined ? {} : { namespace };
-  return (await listAll(client.resource(kind), selection).catch(ignoring(isNotFoundOrForbidden)))
-    ?.items;
+  /** The options of `ordinal move` that select this route, for a suggested command. */
+  readonly moveOptions?: readonly string[];
 }
 
 export const readStorageClassNames = async (site: MoveCluster) =>
@@ -88,11 +76,13 @@ export async function surveyClusters(route: MoveEndpoints, set: AnySet): Promise
     spec?.scaleTargetRef?.kind === set.kind && spec.scaleTargetRef.name === name.name;
   const canExport = exported.every((list) => list !== undefined);
   const objects = setObjects(all, name);
-  const members = await readMembers(from, source, { objects, all });
+  const workloads = await readWorkloads(from, namespace);
+  const members = await readMembers(from, source, { objects, all, sets: workloads.filter(isSet) });
   return {
     source,
     origin: { name: from.name, commandOptions: from.commandOptions },
     members,
+    workloads,
     differences: await compareConfigs(to, [set, sets?.items[0]], all),
     isReturn: hasRunThere(route, set, sets?.items[0]),
     objects: [...new Set([...objects, ...all.filter(isReleaseRecordOf(set))])].filter(comesAlong),
@@ -100,6 +90,7 @@ export async function surveyClusters(route: MoveEndpoints, set: AnySet): Promise
     autoscalers: (scalers ?? []).filter(isOfSet).map(nameOf),
     target: {
       commandOptions: to.commandOptions,
+      moveOptions: route.moveOptions,
       name: to.name,
       servesKind: sets !== undefined,
       set: sets?.items[0],
@@ -116,21 +107,4 @@ export async function surveyClusters(route: MoveEndpoints, set: AnySet): Promise
 function hasRunThere({ to, isBack }: MoveEndpoints, set: AnySet, there: AnySet | undefined) {
   if (isBack || annotationOf(set, MOVED_FROM) === to.name) return true;
   return hasMovedGate(there?.spec?.template.spec);
-}
-
-async function readMembers(
-  site: MoveCluster,
-  { set, pods }: SideView,
-  { objects, all }: Record<'objects' | 'all', readonly KubernetesObject[]>,
-): Promise<PreMoveState['members']> {
-  const { dependence, namesMember, electionRole, addresses } = membershipOf(set, objects);
-  const sentinel =
-    !dependence && namesMember && (await findSentinel(site.client, set, { pods, objects: all }));
-  return {
-    dependence: sentinel ? `the Sentinel in ${sentinel} may fail over between them` : dependence,
-    namesMember,
-    electionRole,
-    lossyFailover: addresses?.hasLossyFailover ? addresses.database : undefined,
-    usesPodIps: addresses?.form === 'pod-ip',
-  };
 }

@@ -66,6 +66,50 @@ export const MOVE_TWINS: Readonly<Record<string, Twin>> = {
     [...manifestsOf('empty-replica'), sentinelSet('default')],
     /Sentinel in Pod default\/watch-0/,
   ),
+  'a single Redis that a separate Sentinel names': separated(
+    [...manifestsOf('redis-dir'), sentinelSet('default')],
+    /Sentinel in Pod default\/watch-0 watches over db/,
+  ),
+  'a Sentinel that names only the Service of Redis': separated(
+    edited('unrelated-sentinel', { config: { PRIMARY_HOST: 'db' } }),
+    /Sentinel in Pod default\/watch-.* watches over db/,
+  ),
+  'Redis members that ask the Service of a Sentinel': separated(
+    edited('empty-replica', {
+      server: shell(
+        'exec redis-server --replicaof $(redis-cli -h watch -p 26379 sentinel get-master-addr-by-name main)',
+      ),
+    }),
+    /Sentinel fails over between them/,
+  ),
+  'the Sentinels of another set': separated(
+    edited('redis-dir', {
+      server: shell(
+        'echo "sentinel monitor main cache 6379 1" >/store/s.conf; exec redis-sentinel /store/s.conf',
+      ),
+    }),
+    /are the Sentinels of another workload/,
+  ),
+  'the arbiter of a MongoDB': separated(
+    edited('mongo-one', {
+      server: {
+        env: [{ name: 'MONGODB_REPLICA_SET_MODE', value: 'arbiter' }],
+        image: 'bitnami/mongodb:8',
+      },
+    }),
+    /are the arbiters of another workload/,
+  ),
+  'a Galera cluster that names only its Service': separated(
+    edited('client-url', {
+      server: { image: 'bitnami/mariadb-galera:11', ...dataAt('/bitnami/mariadb'), command: [] },
+      config: { MARIADB_GALERA_CLUSTER_ADDRESS: 'gcomm://db' },
+    }),
+    /Galera/,
+  ),
+  'an unknown program that joins its Service': separated(
+    edited('service-url', { config: { JOIN: 'db:7000' } }),
+    /nothing shows that the server ignores that list/,
+  ),
   'Sentinel in another namespace': separated(
     [...manifestsOf('empty-replica'), sentinelSet('kube-public')],
     /Sentinel in StatefulSet kube-public\/watch/,

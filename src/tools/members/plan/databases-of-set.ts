@@ -11,6 +11,14 @@ export const databasesOfSet = (set: AnySet): Database[] =>
     .flatMap(serversOfPod)
     .map(({ database }) => database);
 
+/** A line that starts a server with data, and not a Sentinel. */
+export const STARTS_REDIS = /(redis|valkey|keydb)-server(?![\w-]|.*--sentinel)/;
+
+/** The catalog may take a script with `redis-cli` for a client, so the settings count too. */
+export const runsRedis = (set: AnySet, settings: string) =>
+  databasesOfSet(set).some(({ protocol }) => protocol?.name === 'redis') ||
+  STARTS_REDIS.test(settings);
+
 /** The MongoDB or Cassandra that controls the set. */
 export function owningDatabaseOf(set: KubernetesObject) {
   const owner = controllerOf(set);

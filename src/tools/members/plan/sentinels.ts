@@ -10,7 +10,9 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isSentinel } from '../../catalog/plan/data/server-commands.ts';
 import { allContainers, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { SENTINEL_SETTING } from '../../catalog/plan/peers.ts';
+import { namesSet } from './member-addresses.ts';
 import { memberSettingsOf } from './member-settings.ts';
+import { leadsTo, serviceHostsIn, servicesAmong } from './service-hosts.ts';
 
 /** By its pod spec alone, so that the settings of other workloads need not be read. */
 export const looksLikeSentinel = (object: KubernetesObject) =>
@@ -21,27 +23,56 @@ export const looksLikeSentinel = (object: KubernetesObject) =>
       /sentinel/.test([container.name, container.command, container.args].join()),
   );
 
-/** The first of the pods or workloads that runs such a Sentinel, as `KIND NAMESPACE/NAME`. */
-export function sentinelOf(
+/** Undefined if the pod or workload runs no Sentinel. */
+export function sentinelSettingsOf(
+  object: KubernetesObject,
+  configs: readonly KubernetesObject[],
+): string | undefined {
+  const workload = podWorkloadOf(object);
+  const asSet = { ...object, spec: { template: { spec: workload.pod } } } as AnySet;
+  const { used } = memberSettingsOf(asSet, configs);
+  return SENTINEL_SETTING.test(used) || allContainers(workload).some(isSentinel) ? used : undefined;
+}
+
+export interface Watcher {
+  /** The pod or workload that runs the Sentinel. */
+  readonly object: KubernetesObject;
+  /** False if its settings name no primary at all, so that it may have got one by a command. */
+  readonly namesSet: boolean;
+}
+
+/** A Sentinel whose primary is a host name, or runs in its own pod. */
+const FIXED_PRIMARY = /sentinel\W+monitor +\S+ +([a-z]|127\.)/;
+
+/** Prefers a Sentinel that names the set. `configs` should include the Services. */
+export function watcherOf(
   set: AnySet,
   candidates: readonly KubernetesObject[],
   configs: readonly KubernetesObject[],
-): string | undefined {
+): Watcher | undefined {
   const isNear = (object: KubernetesObject) => namespaceOf(object) === namespaceOf(set);
   const isOwn = (object: KubernetesObject) =>
     isNear(object) && (controllerOf(object)?.name ?? nameOf(object)) === nameOf(set);
-  const found = candidates.find((object) => {
-    if (isOwn(object)) return false;
-    const workload = podWorkloadOf(object);
-    const asSet = { ...object, spec: { template: { spec: workload.pod } } } as AnySet;
-    const { used } = memberSettingsOf(asSet, configs);
-    if (!SENTINEL_SETTING.test(used) && !allContainers(workload).some(isSentinel)) return false;
-    const labels = new Set(used.match(/[\w-]+/g));
-    if (!isNear(object) && !labels.has(namespaceOf(set))) return false;
-    const members = [...used.matchAll(/(?<![\w.-])([a-z][\w-]{0,62})-\d+\.[a-z]/g)];
-    if (members.some(([, name]) => name === nameOf(set))) return true;
-    // It may get its primary from a Service, or by a command. Only another set's member clears it.
-    return !/sentinel\W+monitor +\S+ +[a-z][\w-]{0,62}-\d+\./.test(used);
+  const watchers = candidates.flatMap((object): Watcher | [] => {
+    const settings = isOwn(object) ? undefined : sentinelSettingsOf(object, configs);
+    if (settings === undefined) return [];
+    const namespace = namespaceOf(object);
+    if (!isNear(object) && !settings.match(/[\w-]+/g)?.includes(namespaceOf(set))) return [];
+    if (namesSet({ workload: object, settings }, set, configs)) return { object, namesSet: true };
+    const others = servicesAmong(configs)
+      .filter((service) => !leadsTo(service, object))
+      .map((service) => ({ name: nameOf(service), namespace: namespaceOf(service) }));
+    const watchesAnother =
+      FIXED_PRIMARY.test(settings) || serviceHostsIn(settings, namespace, others).length > 0;
+    return watchesAnother ? [] : { object, namesSet: false };
   });
-  return found && `${found.kind} ${keyOf(found)}`;
+  return watchers.find((watcher) => watcher.namesSet) ?? watchers[0];
+}
+
+export const titleOfWatcher = ({ object }: Watcher) => `${object.kind} ${keyOf(object)}`;
+
+/** The pod or workload whose Sentinel may watch over the set, as `KIND NAMESPACE/NAME`. */
+export function sentinelOf(...question: Parameters<typeof watcherOf>): string | undefined {
+  const watcher = watcherOf(...question);
+  return watcher && titleOfWatcher(watcher);
 }

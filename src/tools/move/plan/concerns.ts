@@ -1,8 +1,12 @@
 // What a move refuses, asks or warns of: separated members, and a configuration that differs.
-import { nameOf } from '../../../core/api/meta/object.ts';
+import { helmReleaseOf } from '../../../core/api/meta/helm-release.ts';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
+import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { copyConfigLines, differenceText } from './configs.ts';
 import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
+import { isOfSameRelease } from './release-parts.ts';
 
 export interface MoveConcern {
   readonly warning: string;
@@ -48,8 +52,49 @@ export function separationObstacle(
   };
 }
 
+function releaseMoveOf({ source, target }: PreMoveState): string {
+  const release = `release/${helmReleaseOf(source.set)}`;
+  const place = ['-n', namespaceOf(source.set), ...(target.moveOptions ?? [])];
+  return quotedCommand('ordinal', 'move', release, ...place, '--at-once');
+}
+
+const BOND_HARM = 'a failover or an election between the two parts can lose acknowledged writes';
+
+/** A link does not help, because the other part sees this one fail. It holds for one member too. */
+export function bondObstacle(survey: PreMoveState, settings: MoveSettings): Obstacle | undefined {
+  const { bond } = survey.members;
+  if (!bond || settings.isAtOnce !== undefined) return undefined;
+  const alone = 'move this set alone, add --at-once or --one-by-one';
+  return {
+    message: `${bond.cause}, and ${BOND_HARM}`,
+    action: bond.isInRelease
+      ? `move them together with ${releaseMoveOf(survey)}. To ${alone}`
+      : `stop the clients until both parts have moved. To ${alone}`,
+  };
+}
+
+function bondConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+  const { bond } = survey.members;
+  if (!bond || (bond.isInRelease && settings.isOfRelease)) return undefined;
+  const together = bond.isInRelease ? `; ${releaseMoveOf(survey)} moves them together` : '';
+  return { warning: `${bond.cause}, and ${BOND_HARM}${together}`, doubt: undefined };
+}
+
+function replicasConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+  const { set } = survey.source;
+  const { replicaSets = [] } = survey.members;
+  const isInRelease = (other: AnySet) => isOfSameRelease(set, other);
+  const behind = replicaSets.filter((other) => !(settings.isOfRelease && isInRelease(other)));
+  if (behind.length === 0) return undefined;
+  const together = behind.every(isInRelease)
+    ? `; ${releaseMoveOf(survey)} moves them together`
+    : '';
+  const warning = `the replicas of ${nameOf(set)} are in ${behind.map(nameOf).join(', ')}, and stay behind without their primary${together}`;
+  return { warning, doubt: undefined };
+}
+
 export function concernsOf(survey: PreMoveState, settings: MoveSettings): MoveConcern[] {
-  return [separationConcern, failoverConcern, configConcern].flatMap(
+  return [separationConcern, failoverConcern, bondConcern, replicasConcern, configConcern].flatMap(
     (concernOf) => concernOf(survey, settings) ?? [],
   );
 }

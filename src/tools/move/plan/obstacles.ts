@@ -5,6 +5,7 @@ import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/me
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import {
   isDividedSet,
+  isSet,
   isStoppedOrStarting,
   type AnySet,
 } from '../../../core/api/ordinal/any-set.ts';
@@ -24,9 +25,10 @@ import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts
 import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 import { budgetCountsFor } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
-import { separationObstacle } from './concerns.ts';
+import { bondObstacle, separationObstacle } from './concerns.ts';
 import { operatedMoveAdvice } from './operated-recipe.ts';
 import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
+import { workloadsBeside, workloadWordOf } from './release-parts.ts';
 import type { SideView } from './view.ts';
 
 export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
@@ -179,7 +181,9 @@ function ofPace(survey: PreMoveState, settings: MoveSettings): Found[] {
   const tight = counts.find(({ needed, most }) => needed >= most && most > 0);
   const role = members.electionRole;
   const separation = separationObstacle(survey, settings);
+  const bond = bondObstacle(survey, settings);
   return [
+    bond && [bond.message, bond.action],
     tight && [
       `${tight.rule} requires all ${tight.most} pods, so no member may stop`,
       'require fewer, or stop all members together with --at-once',
@@ -196,7 +200,7 @@ function ofPace(survey: PreMoveState, settings: MoveSettings): Found[] {
 }
 
 /** Warnings that do not prevent the move. */
-export function moveWarningsOf(survey: PreMoveState): string[] {
+export function moveWarningsOf(survey: PreMoveState, settings: MoveSettings = {}): string[] {
   const { source, target } = survey;
   const { set } = source;
   const members = membersOf({ own: overriddenFieldsOf(set) });
@@ -215,15 +219,11 @@ export function moveWarningsOf(survey: PreMoveState): string[] {
   );
   const keys = Object.keys({ ...set.metadata.labels, ...set.metadata.annotations });
   const keeper = keys.find((key) => /^(argocd\.argoproj|\w+\.toolkit\.fluxcd)\.io\//.test(key));
-  const release = releaseNameOf(set);
   const hasPaths = set.spec?.template.spec?.volumes?.some(({ hostPath }) => hostPath);
   return [
     keeper !== undefined &&
       `suspend the GitOps tool that syncs the set (${keeper}), or it undoes each step`,
-    release !== undefined &&
-      (survey.objects.some(isReleaseRecordOf(set))
-        ? `the Helm release ${release} moves too; \`helm upgrade\` then creates its other workloads`
-        : `the Helm release ${release} is not stored in this namespace and is not moved`),
+    releaseWarning(survey, settings),
     behind.length > 0 && `these PVCs belong to no member and are not moved: ${behind.join(', ')}`,
     outdated.length > 0 &&
       `these PVCs in ${target.name} belong to no member; delete them, or a scale-up starts ` +
@@ -235,4 +235,20 @@ export function moveWarningsOf(survey: PreMoveState): string[] {
       .filter((name) => !shared.includes(name))
       .map((name) => `the existing PVC ${name} in ${target.name} is used as it is`),
   ].filter((remark) => typeof remark === 'string');
+}
+
+function releaseWarning(survey: PreMoveState, { isOfRelease }: MoveSettings): string | undefined {
+  const { set } = survey.source;
+  const release = releaseNameOf(set);
+  if (release === undefined) return undefined;
+  if (!survey.objects.some(isReleaseRecordOf(set)))
+    return `the Helm release ${release} is not stored in this namespace and is not moved`;
+  const others = workloadsBeside(set, survey.workloads).filter(
+    (other) => !(isOfRelease && isSet(other)),
+  );
+  if (others.length === 0) return undefined;
+  const start = isOfRelease
+    ? 'the move ends with the commands that start them there'
+    : '`helm upgrade` then creates them there, without their data';
+  return `the Helm release ${release} moves to ${survey.target.name}, but its other workloads stay behind (${others.map(workloadWordOf).join(', ')}); ${start}`;
 }

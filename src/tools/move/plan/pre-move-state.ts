@@ -11,6 +11,13 @@ import type { SideView } from './view.ts';
  */
 export type LinkState = 'complete' | 'names-only' | 'third-party' | 'none' | 'unknown';
 
+export interface Bond {
+  /** A clause, such as `the members of db are arbiters of another set`. */
+  readonly cause: string;
+  /** The other workload is a set of the same Helm release. */
+  readonly isInRelease: boolean;
+}
+
 /** Both clusters before a move. */
 export interface PreMoveState {
   readonly source: SideView;
@@ -28,7 +35,13 @@ export interface PreMoveState {
     /** The program whose failover may lose acknowledged writes. */
     readonly lossyFailover?: string | undefined;
     readonly usesPodIps?: boolean;
+    /** The members must not leave another workload behind. */
+    readonly bond?: Bond | undefined;
+    /** The other sets that replicate from this one. */
+    readonly replicaSets?: readonly AnySet[];
   };
+  /** The sets, Deployments, DaemonSets and CronJobs in the namespace of the source. */
+  readonly workloads: readonly KubernetesObject[];
   /** The Secrets and ConfigMaps of the pods that have other content in the target cluster. */
   readonly differences: readonly ConfigDifference[];
   /** The members have run in the target cluster before, so its objects may be outdated. */
@@ -44,6 +57,8 @@ export interface PreMoveState {
   readonly autoscalers: readonly string[];
   readonly target: {
     readonly commandOptions?: readonly string[] | undefined;
+    /** The options of `ordinal move` that select this route. */
+    readonly moveOptions?: readonly string[] | undefined;
     readonly name: string;
     readonly servesKind: boolean;
     readonly set: AnySet | undefined;
@@ -72,6 +87,8 @@ export interface MoveSettings {
   readonly allowsDifferentConfig?: boolean | undefined;
   /** It takes back an unfinished move, which is always possible. */
   readonly isReversal?: boolean;
+  /** The user has named the Helm release, so none of its sets stays behind. */
+  readonly isOfRelease?: boolean;
 }
 
 export interface Obstacle {

@@ -1,0 +1,65 @@
+// Finds out what the members of a set depend on: each other, or other workloads.
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
+import { isSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { findSentinel } from '../members/find-sentinel.ts';
+import { replicaSetsOf, voterRoleOf } from '../members/plan/companions.ts';
+import { membershipOf } from '../members/plan/membership.ts';
+import { titleOfWatcher, type Watcher } from '../members/plan/sentinels.ts';
+import type { Bond, PreMoveState } from './plan/pre-move-state.ts';
+import { hasMembers, workloadsBeside } from './plan/release-parts.ts';
+import type { SideView } from './plan/view.ts';
+import type { MoveCluster } from './site.ts';
+
+interface Surroundings {
+  /** The objects that belong to the set. */
+  readonly objects: readonly KubernetesObject[];
+  /** The objects and the sets of its namespace. */
+  readonly all: readonly KubernetesObject[];
+  readonly sets: readonly AnySet[];
+}
+
+export async function readMembers(
+  site: MoveCluster,
+  { set, pods }: SideView,
+  near: Surroundings,
+): Promise<PreMoveState['members']> {
+  const { objects, all, sets } = near;
+  const { dependence, namesMember, electionRole, addresses } = membershipOf(set, objects);
+  const watcher = await findSentinel(site.client, set, { pods, objects: all });
+  const guess =
+    watcher && namesMember
+      ? `the Sentinel in ${titleOfWatcher(watcher)} may fail over between them`
+      : undefined;
+  return {
+    dependence: dependence ?? guess,
+    namesMember,
+    electionRole,
+    lossyFailover: addresses?.hasLossyFailover ? addresses.database : undefined,
+    usesPodIps: addresses?.form === 'pod-ip',
+    bond: bondOf(set, watcher, near),
+    replicaSets: replicaSetsOf(set, sets.filter(hasMembers), all),
+  };
+}
+
+function bondOf(set: AnySet, watcher: Watcher | undefined, near: Surroundings): Bond | undefined {
+  const siblings = workloadsBeside(set, near.sets).filter(isSet);
+  const role = voterRoleOf(set, near.objects);
+  if (role) {
+    const cause = `the members of ${nameOf(set)} are the ${role} of another workload`;
+    return { cause, isInRelease: siblings.length > 0 };
+  }
+  if (!watcher?.namesSet) return undefined;
+  const { object } = watcher;
+  const owner = controllerOf(object) ?? { kind: object.kind, name: nameOf(object) };
+  const isIt = (other: AnySet) =>
+    other.kind === owner.kind &&
+    nameOf(other) === owner.name &&
+    namespaceOf(other) === namespaceOf(object);
+  const cause = `the Sentinel in ${titleOfWatcher(watcher)} watches over ${nameOf(set)}`;
+  return { cause, isInRelease: siblings.some(isIt) };
+}
