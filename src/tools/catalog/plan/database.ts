@@ -131,7 +131,7 @@ export interface DataFileLayout {
   readonly directories?: Partial<Record<ImageFamily, PathByVersion>>;
   /** For each of the `directories`, the repository on GitHub and the file that show it. */
   readonly sources?: Partial<Record<ImageFamily, readonly [repository: string, file: string]>>;
-  /** The volume that the official image declares for the data files. */
+  /** The volume that the official image declares for the data files. See also vendor-volumes.ts. */
   readonly volume?: PathByVersion;
   /** The other volumes that it declares for data. */
   readonly otherVolumes?: readonly string[];

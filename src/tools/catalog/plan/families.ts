@@ -1,6 +1,7 @@
 // Identifies the vendor of a database image, and the directory and owner of its data files.
 import type { Database, ImageFamily } from './database.ts';
 import { parseImage } from './image.ts';
+import { VENDOR_VOLUMES } from './vendor-volumes.ts';
 import { floatingTagOf, versionOf } from './versions.ts';
 
 /**
@@ -43,7 +44,13 @@ export function defaultDataDirectoryOf(
 
 /** The volumes that the image declares for its data, as far as its name and tag identify them. */
 export function imageVolumesOf(image: string | undefined, database: Database): string[] {
-  if (imageFamilyOf(image, database) !== 'official') return [];
+  const family = imageFamilyOf(image, database);
+  if (family !== 'official') {
+    const { name } = parseImage(image);
+    return VENDOR_VOLUMES.flatMap((volume) =>
+      volume.family === family && volume.image.test(name) ? volume.path : [],
+    );
+  }
   const { volume, otherVolumes = [] } = database.files ?? {};
   const [major] = versionOf(image, database) ?? [];
   const main = typeof volume === 'function' ? major !== undefined && volume(major) : volume;

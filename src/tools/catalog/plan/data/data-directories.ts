@@ -100,6 +100,15 @@ export function locateContainerPath(
   return { ...locateVolume(place.volume, workload), inner: place.path };
 }
 
+/** The pod's volume that would have the directory, if the image did not declare a volume there. */
+export function coveredVolumeOf(
+  { storage, path }: Directory,
+  { container, workload }: DatabaseContainer,
+) {
+  const volume = storage === 'image' ? volumePathOf(container, path)?.volume : undefined;
+  return workload.disks.some((disk) => disk.volume === volume) ? volume : undefined;
+}
+
 /**
  * Returns the server's data directories, with the main one first if it is known. Empty for a member
  * that stores no data.
@@ -263,8 +272,12 @@ function certainPathOf(server: DatabaseContainer, settings: string): string | un
     (variable && paths.get(variable));
   if (given !== undefined && given !== usual) return given;
   // The default directory is trusted only for official images, or if the catalog knows the option
-  // that moves it. Other image families use variables that the catalog does not know.
-  const isKnown = option !== undefined || imageFamilyOf(container.image, database) === 'official';
+  // that moves it. Other image families use variables that the catalog does not know, but a PVC
+  // that is mounted above their default directory was meant for that.
+  const isKnown =
+    option !== undefined ||
+    imageFamilyOf(container.image, database) === 'official' ||
+    (usual !== undefined && coveredVolumeOf(filesAt(usual, server), server) !== undefined);
   const isMoved = [...paths].some(([name, path]) => isDataSetting(name) && path !== usual);
   if (!isKnown || isMoved) return undefined;
   return mayBeRedirected(server, settings, usual) ? undefined : usual;

@@ -261,6 +261,35 @@ test('Cassandra may have one PVC for its tables and another for its commit log',
   expect(answer('cassandra:5', tables)).toBe('certain /var/lib/cassandra/commitlog');
 });
 
+test.for([
+  ['percona/percona-server-mongodb:8.0', '/data', '/data/db'],
+  ['percona/percona-server:8.0', '/var/lib', '/var/lib/mysql'],
+  ['percona:8.0', '/var/lib', '/var/lib/mysql'],
+  ['percona/percona-xtradb-cluster:8.0', '/var/lib', '/var/lib/mysql'],
+  ['percona/percona-distribution-postgresql:17', '/data', '/data/db'],
+  ['bitnamilegacy/postgresql:17', '/bitnami', '/bitnami/postgresql'],
+  ['mirror.example/db/postgresql:17.0.0-debian-12-r15', '/bitnami', '/bitnami/postgresql'],
+  ['bitnami/minio:2025', '/bitnami/minio', '/bitnami/minio/data'],
+  ['bitnami/couchdb:3', '/bitnami', '/bitnami/couchdb'],
+  ['bitnami/influxdb:2', '/bitnami', '/bitnami/influxdb'],
+] as const)('the volume of %s covers a PVC at %s, but not at %s', ([image, above, volume]) => {
+  expect(answer(image, { mountPath: above }, 'containerd://2.1')).toMatch(/^certain/);
+  expect(answer(image, { mountPath: above }, 'cri-o://1.34')).toMatch(/^guess/);
+  const outside = dataOutsidePvc(serversOf(image, { mountPath: above })[0]!)!;
+  expect(mountAdvice(outside)).toBe(`mount the PVC at ${volume}`);
+  expect(answer(image, { mountPath: volume }, 'containerd://2.1')).toBe('sound');
+});
+
+test.for([
+  ['bitnami/postgresql-repmgr:17', '/bitnami'],
+  ['bitnami/mongodb:8.0', '/bitnami'],
+  ['bitnami/mysql:8.4', '/bitnami'],
+  ['bitnami/postgresql:17', '/bitnami/postgresql/data'],
+  ['bitnami/minio:2022', '/data'],
+] as const)('no volume of %s covers a PVC at %s', ([image, mountPath]) => {
+  expect(answer(image, { mountPath }, 'containerd://2.1')).toBe('sound');
+});
+
 test('each directory names its source, and each source has a directory', () => {
   for (const { name, files: { directories = {}, sources = {} } = {} } of CATALOG)
     expect(Object.keys(sources).toSorted(), name).toEqual(Object.keys(directories).toSorted());

@@ -3,6 +3,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { imageFamilyOf } from '../families.ts';
 import { withSecrets } from './container-settings.ts';
 import {
+  coveredVolumeOf,
   directoriesOffPvc,
   hasOwnPvc,
   hasPvc,
@@ -10,7 +11,7 @@ import {
   outlivesPod,
   type Directory,
 } from './data-directories.ts';
-import { isBelow, settingsText, volumePathOf } from './data-paths.ts';
+import { isBelow, settingsText } from './data-paths.ts';
 import { hasHiddenSettings } from './hidden-settings.ts';
 import { commandLineOf, startsServerDirectly } from './server-commands.ts';
 import type { DatabaseContainer } from './servers.ts';
@@ -70,12 +71,6 @@ function mayBeLinked({ path }: Directory, { workload }: DatabaseContainer): bool
       ([, link = '']) => isBelow(path, link),
     ),
   );
-}
-
-/** The pod's volume that would have the directory, if the image did not declare a volume there. */
-function coveredVolumeOf({ storage, path }: Directory, { container, workload }: DatabaseContainer) {
-  const volume = storage === 'image' ? volumePathOf(container, path)?.volume : undefined;
-  return workload.disks.some((disk) => disk.volume === volume) ? volume : undefined;
 }
 
 function placeText(directory: Directory, server: DatabaseContainer): string {

@@ -11,9 +11,13 @@ export const COUCHDB: Database = {
   files: {
     names: ['*.couch'],
     alwaysWrites: true,
-    directories: { official: '/opt/couchdb/data' },
+    directories: { official: '/opt/couchdb/data', Bitnami: '/bitnami/couchdb/data' },
     sources: {
       official: ['apache/couchdb-docker', '3.5.1/Dockerfile'],
+      Bitnami: [
+        'bitnami/containers',
+        'bitnami/couchdb/3/debian-12/rootfs/opt/bitnami/scripts/couchdb-env.sh',
+      ],
     },
     volume: '/opt/couchdb/data',
   },

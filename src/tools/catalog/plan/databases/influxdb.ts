@@ -11,9 +11,10 @@ export const INFLUXDB: Database = {
   files: {
     names: ['influxd.bolt', 'influxd.sqlite', 'meta.db', '*.wal', '*.tsm'],
     alwaysWrites: true,
-    directories: { official: directoryOf },
+    directories: { official: directoryOf, Bitnami: '/bitnami/influxdb' },
     sources: {
       official: ['influxdata/influxdata-docker', 'influxdb/{1.12,2.4}/Dockerfile'],
+      Bitnami: ['bitnami/containers', 'bitnami/influxdb/2/debian-12/Dockerfile'],
     },
     volume: directoryOf,
   },

@@ -131,6 +131,7 @@ export const POSTGRESQL: Database = {
       'Docker Hardened': (major) => (major > 0 ? `/var/lib/postgresql/${major}/data` : undefined),
       Bitnami: '/bitnami/postgresql/data',
       'Red Hat': '/var/lib/pgsql/data/userdata',
+      Percona: '/data/db',
       Spilo: '/home/postgres/pgdata/pgroot/data',
     },
     sources: {
@@ -141,6 +142,7 @@ export const POSTGRESQL: Database = {
         'sclorg/postgresql-container',
         'src/root/usr/share/container-scripts/postgresql/common.sh',
       ],
+      Percona: ['percona/percona-docker', 'percona-distribution-postgresql-17/Dockerfile'],
       Spilo: ['zalando/spilo', 'postgres-appliance/Dockerfile'],
     },
     volume: (major) => `/var/lib/postgresql${major >= 18 ? '' : '/data'}`,
