@@ -34,6 +34,8 @@ export interface CheckpointContents {
   readonly savedAt: string;
   /** The options of `ordinal up` that describe the cluster. */
   readonly options: Readonly<Record<string, unknown>>;
+  /** See working-directories.ts. Checkpoints of earlier releases lack it. */
+  readonly fallbackWorksInPvc?: boolean;
   /** The files of `pki/`, by name. */
   readonly pki: Readonly<Record<string, string>>;
   /** The images that the pods name. */

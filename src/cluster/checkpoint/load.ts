@@ -21,7 +21,7 @@ import {
 import { assertNoForeignFiles } from '../host/directory/directory-mark.ts';
 import { markDirectory, releaseDirectory } from '../host/directory/directory-owner.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
-import { markNewCluster } from '../host/directory/working-directories.ts';
+import { markNewCluster, recordFallbackDirectory } from '../host/directory/working-directories.ts';
 import { clusterLocationArguments } from '../host/lifecycle/cluster-location.ts';
 import { readLastStart, rememberOptions } from '../host/lifecycle/last-options.ts';
 import { assertNotRootCluster } from '../host/lifecycle/root-cluster.ts';
@@ -182,6 +182,7 @@ export async function replaceClusterData(
       directory,
       optionsAfterLoad(readLastStart(directory).options, checkpoint.options),
     );
+    recordFallbackDirectory(directory, checkpoint.fallbackWorksInPvc === true);
     for (const path of [volumes, pki, store]) renameSync(join(staging.path, basename(path)), path);
   } finally {
     releaseDirectory(found.held);

@@ -10,6 +10,7 @@ import type { DataDirectory } from '../host/directory/data-directory.ts';
 import { releaseDirectory } from '../host/directory/directory-owner.ts';
 import { replaceFile } from '../host/directory/replace-file.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
+import { fallbackWorksInPvc } from '../host/directory/working-directories.ts';
 import { readLastStart } from '../host/lifecycle/last-options.ts';
 import { takeDirectory } from '../host/lifecycle/take-directory.ts';
 import { commandRunner, runOrThrow } from '../node/runtime/command-runner.ts';
@@ -114,6 +115,7 @@ async function writeCheckpoint(
     version: VERSION,
     savedAt: formatTime(systemClock.now()),
     options: savedOptions(readLastStart(directory).options),
+    fallbackWorksInPvc: fallbackWorksInPvc(directory),
     pki: Object.fromEntries(pki),
     imageNames,
     store,

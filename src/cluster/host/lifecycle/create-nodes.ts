@@ -24,7 +24,7 @@ import {
 } from '../../node/runtime/sandbox/cut-off.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { protectKubeletDirectory } from '../directory/protect-directory.ts';
-import { worksInMachineRoot } from '../directory/working-directories.ts';
+import { fallbackWorksInPvc, worksInMachineRoot } from '../directory/working-directories.ts';
 import { provideResolver } from '../resolver/provide-resolver.ts';
 import type { RuntimeChoice, ServeOptions } from './serve-options.ts';
 
@@ -123,6 +123,7 @@ async function createRuntime(
         abilities: choice.abilities,
         namespaceDir: directory.runtime,
         hiddenPaths: [directory.root, ...sharedPlace(directory.images)],
+        fallbackWorksInPvc: fallbackWorksInPvc(directory),
       });
     }
   }

@@ -7,7 +7,7 @@
 //   `getent` give scripts the pod's name and the cluster's DNS instead (pod-programs.ts), and a
 //   preloaded library gives other programs the names of pods (resolver-variables.ts).
 // - Processes are not isolated, and the runtime enforces no resource limits.
-import { chmodSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
+import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
@@ -20,6 +20,7 @@ import { commandRunner } from '../command-runner.ts';
 import { connectTo } from '../connect-to.ts';
 import { environmentOf, searchPath } from '../environment.ts';
 import { findExecutable } from '../find-executable.ts';
+import { onlyClaimPath } from '../only-claim-path.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
 import { descendantPids, isAlive, sendSignal, type ProcessIdentity } from '../process-identity.ts';
 import type { ProcessPlan } from '../process-plan.ts';
@@ -203,18 +204,6 @@ function programConfig(
   const workingDir =
     told.workingDir ?? (worksInMachineRoot ? '/' : join(root, onlyClaimPath(config) ?? ''));
   return { ...told, workingDir, env: [name, ...told.env, ...own] };
-}
-
-/**
- * Where the container mounts its PVC, if it has exactly one. Images such as that of Redis work in
- * their data directory, so manifests often do not name it.
- */
-function onlyClaimPath({ mounts }: ContainerConfig): string | undefined {
-  const ofClaims = mounts.filter(({ claim }) => claim !== undefined);
-  if (new Set(ofClaims.map(({ claim }) => claim)).size !== 1) return undefined;
-  const isFolder = (path: string) => statSync(path, { throwIfNoEntry: false })?.isDirectory();
-  const mount = ofClaims.find(({ hostPath }) => isFolder(hostPath));
-  return mount && normalize(mount.containerPath);
 }
 
 function planExec(abilities: RuntimeAbilities, request: ExecRequest): ProcessPlan {

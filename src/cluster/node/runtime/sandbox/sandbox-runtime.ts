@@ -2,6 +2,7 @@
 // The same for root and for a non-root user; what differs is in SandboxAbilities.
 import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { HOST_IMAGE } from '../../../../core/api/core/pod/host-programs.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { addressPool } from '../address-pool.ts';
@@ -14,6 +15,7 @@ import { commandRunner, runOrThrow, type CommandRunner } from '../command-runner
 import { connectTo } from '../connect-to.ts';
 import { environmentOf, searchPath } from '../environment.ts';
 import { findExecutable } from '../find-executable.ts';
+import { onlyClaimPath } from '../only-claim-path.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
 import { allPids, sendSignal } from '../process-identity.ts';
 import { joinNamespace, type ProcessPlan } from '../process-plan.ts';
@@ -68,6 +70,8 @@ export interface SandboxRuntimeOptions extends PodRuntimeOptions {
   readonly namespaceDir: string;
   /** Host directories that pods must not see: the data directory. */
   readonly hiddenPaths: readonly string[];
+  /** A container that runs host programs in place of its image starts in its only PVC. */
+  readonly fallbackWorksInPvc?: boolean;
   /**
    * Tests pass a runner that enters the cluster namespace. The server needs none, because it is
    * already inside.
@@ -132,7 +136,11 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
       return dirs;
     },
     prepareContainer: (pod, container, dir) =>
-      prepare({ ...options, machineMounts }, pod, { ...container, dir }),
+      prepare({ ...options, machineMounts }, pod, {
+        ...container,
+        config: withWorkingDir(container.config, options),
+        dir,
+      }),
     // The kernel kills a PID namespace with its first process. In a shared one, the shim kills the
     // rest.
     killContainer: (_container, init) => void sendSignal(init.pid, 'SIGKILL'),
@@ -142,7 +150,10 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
       if (abilities.changes === 'memory') await runner.run(['rm', '-rf', changesInMemory(id)]);
     },
     wasOomKilled: ({ cgroups }) => oomKilled(cgroups),
-    programConfig: ({ container }, argv) => ({ ...container.config, argv }),
+    programConfig: ({ container }, argv) => ({
+      ...withWorkingDir(container.config, options),
+      argv,
+    }),
     planExec: (request) => planExec(abilities, request),
     rootPath: ({ pid }) => `/proc/${pid}/root`,
     containerPids: (_container, { pid }) => pidsBeside(pid),
@@ -264,6 +275,12 @@ function prepare(
     program: { path, argv: config.argv, env: environment(pod, config, view) },
     sweep: space.sweep,
   };
+}
+
+function withWorkingDir(config: ContainerConfig, { fallbackWorksInPvc }: SandboxRuntimeOptions) {
+  const lacksImage = config.layers === undefined && config.image !== HOST_IMAGE;
+  if (!fallbackWorksInPvc || !lacksImage) return config;
+  return { ...config, workingDir: config.workingDir ?? onlyClaimPath(config) };
 }
 
 function environment(pod: PodRecord, config: ContainerConfig, view: RootView): string[] {
