@@ -88,6 +88,29 @@ it('OS-308: plan warns of the deletion also if the leaving member has lost its p
   expect(retained.rollout.newClaims).toEqual([]);
 });
 
+it('OS-308: why shows that a returning member waits for a leader, and then the way off its old data', () => {
+  const led = setOf({ ...LEAVES, leader: { selector: { matchLabels: { role: 'primary' } } } });
+  const departing = [{ name: 'web-2', uid: 'old', deleteClaims: true, left: true }];
+  const status = { ...led.status!, leader: { name: 'web-0', departing }, leftMembers: '2' };
+  const set = { ...led, status };
+  const { pods, claims } = factsWith(set, {});
+  const waiting = explainSet(set, buildFacts({ pods: pods.slice(0, 2), claims }));
+  expect(waiting.members.at(-1)?.waits).toMatchObject([
+    { reason: 'ReturnNeedsLeader', opensAt: expect.any(String) },
+  ]);
+  const state = { waiting: { reason: 'CrashLoopBackOff' } };
+  const lastState = { terminated: { exitCode: 1 } };
+  const crashing = { name: 'web', ready: false, restartCount: 3, state, lastState };
+  const back = { ...pods[2]!, status: { phase: 'Running', containerStatuses: [crashing] } } as Pod;
+  const facts = buildFacts({ pods: [...pods.slice(0, 2), back], claims });
+  const reasons = explainSet(set, facts).members.at(-1)?.waits;
+  const commands = reasons?.find(({ reason }) => reason === 'DataOfLeftMember')?.opens[0]?.commands;
+  expect(commands?.map(({ args }) => args.slice(0, 2).join(' '))).toEqual([
+    'delete persistentvolumeclaim/data-web-2',
+    'delete pod/web-2',
+  ]);
+});
+
 const budgetOf = (name: string, maxUnavailable: number): PodDisruptionBudget => ({
   apiVersion: 'policy/v1',
   kind: 'PodDisruptionBudget',
