@@ -352,10 +352,14 @@ export async function createMachines(
   const machines = new Map<string, Machine>();
   if (options.nodes.length === 0) return machines;
   const { createNodeAgent } = await import('../node/kubelet.ts');
+  const { FolderOwners } = await import('../node/volume/folder-owners.ts');
   const { handler, policies, ports, ...others } = parts;
   const { clock, random } = options;
   const sharedFolders = new SharedFolders(clock);
-  for (const [index, node] of options.nodes.entries()) {
+  const mountsOf = (name: string) =>
+    options.layout?.nodes[options.nodes.findIndex((node) => node.name === name)]?.mounts;
+  const folderOwners = new FolderOwners(parts.admin, mountsOf);
+  for (const node of options.nodes) {
     const logger = options.logger.child({ node: node.name });
     const user = nodeUser(node.name);
     const machine = new Machine({
@@ -386,8 +390,9 @@ export async function createMachines(
           images: options.images,
           imageMode: options.imageMode ?? 'images',
           disks: options.volumeDisks,
-          mounts: options.layout?.nodes[index]?.mounts,
+          mounts: mountsOf(node.name),
           sharedFolders,
+          folderOwners,
           guardPod: policies?.guardPod,
         }),
     });

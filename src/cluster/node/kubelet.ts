@@ -36,6 +36,7 @@ import { commandRunner } from './runtime/command-runner.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 import { StatusManager } from './status-manager.ts';
 import { CloudDisks } from './volume/cloud-disks.ts';
+import type { FolderOwners } from './volume/folder-owners.ts';
 import type { NodeMount } from './volume/node-mounts.ts';
 import { createObjectReader } from './volume/object-reader.ts';
 import type { SharedFolders } from './volume/shared-folders.ts';
@@ -75,6 +76,7 @@ export interface NodeAgentOptions extends KubeletSettings {
   readonly mounts?: readonly NodeMount[] | undefined;
   /** The folders that the pods of all nodes on this machine write to. */
   readonly sharedFolders?: SharedFolders | undefined;
+  readonly folderOwners?: FolderOwners | undefined;
   /** InternalIP of the node and hostIP of its pods. */
   readonly address: string;
   /** The port at which the kubelet's API is served. Default: the standard one. */
@@ -299,6 +301,7 @@ function podVolumes(
     directory: runtime.abilities.mounts ? stateDir : undefined,
     mounts: options.mounts,
     sharedFolders: options.sharedFolders,
+    folderOwners: options.folderOwners,
     events,
     csi: csi?.volumes,
     image: (pod, volume) => images.volume(pod, volume),

@@ -117,7 +117,7 @@ export const handWrittenProblems: readonly Problem[] = [
   },
 ];
 
-/** This is a warning, and the rows above are about reasons. */
+/** `hostPath` volumes may share a folder. That is a warning, and the rows above are reasons. */
 export const sharedFolder: Scenario = {
   name: 'shared-folder',
   needsEmbeddedCluster: true,
@@ -125,8 +125,9 @@ export const sharedFolder: Scenario = {
     const { cluster, db, namespace } = stage;
     const [first, second] = cluster.nodes;
     await namespace.apply([headlessService('db')]);
-    await createDisk(stage, 'a', { folder: 'disk', node: first });
-    await createDisk(stage, 'b', { folder: 'disk', node: second });
+    const spec = { local: undefined, hostPath: { path: join(stage.directory, 'disk') } };
+    await createDisk(stage, 'a', { folder: 'disk', node: first, spec });
+    await createDisk(stage, 'b', { folder: 'disk', node: second, spec });
     const pod = { tolerations: [{ operator: 'Exists' }] };
     const file = saveManifest(stage, { ...(await useClassOfDisks(stage, 2)), pod });
     const warning = /warning: .*-a on .* and .*-b on .* are the same folder .* extraMounts/;

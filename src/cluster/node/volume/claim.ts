@@ -50,8 +50,8 @@ export interface ClaimedDirectory {
   readonly isDevice?: boolean;
   /** The node's mount is read-only. */
   readonly isReadOnly?: boolean;
-  /** The name of the PersistentVolume, if a user has chosen its path and pods may write to it. */
-  readonly handWritten?: string | undefined;
+  /** The PersistentVolume, if a user has chosen its path and pods may write to it. */
+  readonly handWritten?: PersistentVolume | undefined;
   /** See MountedVolume. */
   readonly requireAttached?: () => void;
 }
@@ -121,15 +121,18 @@ export async function claimedDirectory(
   if (foreign) throw new VolumeError(foreign);
   const bound = { ...use, claim, volume };
   if (!isExclusiveDisk(volume)) {
-    const { csi, accessModes = [] } = volume.spec ?? {};
-    const isWritable = accessModes.some((mode) => mode !== 'ReadOnlyMany');
-    const handWritten =
-      !csi && !isLocallyProvisioned(volume) && isWritable ? nameOf(volume) : undefined;
+    const handWritten = isHandWrittenAndWritable(volume) ? volume : undefined;
     return { ...(await provideVolume(sources, pod, bound)), handWritten };
   }
   if (!cloud) throw new VolumeError('cloud disks cannot be attached to this node');
   const requireAttached = await cloud.acquire(uidOf(pod), nameOf(volume), basename(use.link));
   return { ...(await provideVolume(sources, pod, bound)), requireAttached };
+}
+
+export function isHandWrittenAndWritable(volume: PersistentVolume): boolean {
+  const { csi, accessModes = [] } = volume.spec ?? {};
+  const isWritable = accessModes.some((mode) => mode !== 'ReadOnlyMany');
+  return !csi && !isLocallyProvisioned(volume) && isWritable;
 }
 
 async function provideVolume(

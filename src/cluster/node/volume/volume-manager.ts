@@ -1,10 +1,10 @@
 // Sets up and tears down pods' volumes as directories on the node.
 import { createHash } from 'node:crypto';
-import { chmod, mkdir, realpath, rm } from 'node:fs/promises';
+import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { claimNameOf } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { ImageVolumeSource, Pod, Volume } from '../../../core/api/generated/types.ts';
-import { uidOf } from '../../../core/api/meta/object.ts';
+import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity.ts';
 import { VOLUME_FOLDER_SHARED } from '../../../core/api/storage/shared-folder.ts';
 import type { Clock } from '../../../core/base/clock.ts';
@@ -17,6 +17,7 @@ import type { PodEvents } from '../pod-events.ts';
 import { writeAtomically, type VolumeFiles } from './atomic-writer.ts';
 import { claimedDirectory, CSI_NEEDS_SANDBOX_MESSAGE } from './claim.ts';
 import type { CloudDisks } from './cloud-disks.ts';
+import { realFolder, type FolderOwners } from './folder-owners.ts';
 import { prepareHostPath } from './host-path.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
 import { resolveHostPath } from './node-paths.ts';
@@ -83,6 +84,7 @@ export interface VolumeManagerOptions {
   readonly mounts?: readonly NodeMount[] | undefined;
   /** The same for all nodes of the machine. */
   readonly sharedFolders?: SharedFolders | undefined;
+  readonly folderOwners?: FolderOwners | undefined;
   readonly events?: Pick<PodEvents, 'warning'>;
   /** Volumes of external CSI drivers, if supported. */
   readonly csi?: Pick<CsiVolumes, 'publish' | 'grow' | 'release'> | undefined;
@@ -297,17 +299,23 @@ async function mountClaim(
     readOnly,
     running: context.running,
   });
-  if (ownable && !readOnly && !context.running) await applyFsGroup(path, context.ownership(false));
   const { pod, options } = context;
   if (handWritten && !readOnly && !isReadOnly && writesTo(pod, name)) {
+    const place = { folder: await realFolder(path), node: options.nodeName };
+    if (handWritten.spec?.local) {
+      // A pod that already runs stays, and only gets the warning.
+      await options.folderOwners?.acquire({ ...place, volume: handWritten }).catch((error) => {
+        if (!context.running) throw error;
+      });
+    }
     options.sharedFolders?.add({
-      folder: await realpath(path).catch(() => path),
+      ...place,
       podUid: uidOf(pod),
-      node: options.nodeName,
-      volume: handWritten,
+      volume: nameOf(handWritten),
       warn: (message) => options.events?.warning(pod, VOLUME_FOLDER_SHARED, message),
     });
   }
+  if (ownable && !readOnly && !context.running) await applyFsGroup(path, context.ownership(false));
   return { hostPath: path, readOnly: readOnly || isReadOnly, ...details };
 }
 
