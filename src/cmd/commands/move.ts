@@ -5,8 +5,11 @@ import { addClusterOptions, durationOption, nonEmpty, addDryRunOption } from '..
 
 export function moveCommand(): Command {
   const command = new Command('move')
-    .description('move a running set with its data to another cluster')
-    .argument('<set>', 'the set to move, such as sts/web or oset/web')
+    .description('move a running set or Helm release with its data to another cluster')
+    .argument(
+      '<set>',
+      'what to move: sts/web, oset/web, or release/shop for all sets of a Helm release',
+    )
     .requiredOption('--to <context>', 'context of the target cluster', nonEmpty);
   addDryRunOption(command, 'show the steps, sizes and estimated downtime, and change nothing');
   return addClusterOptions(command)

@@ -10,15 +10,26 @@ import { nameSuffix, systemRandom } from '../../core/base/random.ts';
 import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
 import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
 import { clusterArguments, commandWriter } from '../../core/shell/command-writer.ts';
-import { readSetName, type SetName } from '../../tools/backup/objects/set-name.ts';
+import { findSchedules } from '../../tools/audit/find-schedules.ts';
+import {
+  isSetName,
+  parseNonSetSubject,
+  readSetName,
+  type SetName,
+} from '../../tools/backup/objects/set-name.ts';
 import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
+import type { MoveEvent } from '../../tools/move/move-options.ts';
+import { moveRelease, type ReleaseMoveOptions } from '../../tools/move/move-release.ts';
 import type { MoveRequest } from '../../tools/move/move-state.ts';
 import { move } from '../../tools/move/move.ts';
 import { forecastOf } from '../../tools/move/plan/forecast.ts';
 import { operatedMoveAdvice } from '../../tools/move/plan/operated-recipe.ts';
 import type { MoveSettings } from '../../tools/move/plan/pre-move-state.ts';
+import { workloadsBeside } from '../../tools/move/plan/release-parts.ts';
 import type { PodOperations } from '../../tools/move/pod-operations.ts';
-import { preview } from '../../tools/move/preview.ts';
+import { preview, previewRelease } from '../../tools/move/preview.ts';
+import { readWorkloads } from '../../tools/move/read-workloads.ts';
+import { readLeftovers } from '../../tools/move/release-leftovers.ts';
 import { withRequestTimeout } from '../../tools/move/request-timeout.ts';
 import { readSideView, type MoveCluster } from '../../tools/move/site.ts';
 import { contextText } from '../chosen-cluster.ts';
@@ -26,7 +37,8 @@ import { terminalConfirmation } from '../confirm.ts';
 import { claimUsagesOf, readNodeSummaries } from '../df.ts';
 import { printStartMessage } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { finishedMoveText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
+import { ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
+import { finishedMoveText, type ClusterAccess } from './result-text.ts';
 
 export interface MoveCommandOptions extends ClusterOptions {
   readonly to: string;
@@ -72,13 +84,8 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     commandOptions: clusterArguments(other),
   };
   const isBack = options.back === true;
-  const moveOptions = [
-    `--to=${options.to}`,
-    ...(options.otherKubeconfig ? ['--other-kubeconfig', options.otherKubeconfig] : []),
-    ...(isBack ? ['--back'] : []),
-  ];
   const [from, to] = isBack ? [second, first] : [first, second];
-  const request = { from, to, name, isBack, moveOptions };
+  const request = { from, to, name, isBack, moveOptions: routeOptionsOf(options) };
   const settings = settingsOf(options);
   let passed = 0;
   const onPassed = (bytes: number) => void (passed += bytes);
@@ -88,44 +95,73 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const work = { signal, warn: warnOnce, image, timeoutMs: options.timeout };
   const agent = readFileSync(programPath('move-agent'));
   const clusterOf = (site: MoveCluster) => (site === first ? here : there);
-  const operations = helperPodOperations({ ...work, clusterOf, set: name, agent, onPassed });
+  const operationsOf = (set: SetName, until = signal) =>
+    helperPodOperations({ ...work, signal: until, clusterOf, set, agent, onPassed });
   if (options.dryRun)
-    return print(commandWriter(options).message(await planOf(request, settings, operations)));
+    return print(commandWriter(options).message(await planOf(request, settings, operationsOf)));
 
   // This interval also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {
     if (passed >= PROGRESS_BYTES_MIN) print(`  ${formatBytes(passed)} so far, compressed\n`);
   }, PROGRESS_MS);
-  const arrival = await move(request, {
-    ...work,
-    ...settings,
-    operations,
-    confirm: confirmationOnce(signal),
-    clock: systemClock,
-    mover: `${hostname()}-${process.pid}-${nameSuffix(systemRandom)}`,
-    tell(event) {
-      passed = 0;
-      print(eventText(event));
-    },
-  });
-  const left = arrival.left && (await readSideView(request.from, arrival.left));
+  const tell = (event: MoveEvent) => {
+    passed = 0;
+    print(eventText(event));
+  };
+  const mover = `${hostname()}-${process.pid}-${nameSuffix(systemRandom)}`;
+  const driving = { confirm: confirmationOnce(signal), clock: systemClock, mover, tell };
   // The printed commands name their context, because the current context may have the live set, now
   // or by the time the user pastes them.
-  print(
-    finishedMoveText(request, left, isBack ? other : { ...options, ...(context && { context }) }),
-  );
-  if (arrival.losses) throw lossOf(arrival.losses);
+  const own = { ...options, ...(context && { context }) };
+  const access = isBack ? { from: other, to: own } : { from: own, to: other };
+  await carryOut(request, { ...work, ...settings, ...driving, operationsOf }, access);
+}
+
+async function carryOut(request: MoveRequest, options: ReleaseMoveOptions, access: ClusterAccess) {
+  const { from, name } = request;
+  const operations = options.operationsOf(name, options.signal);
+  const alone = async () => {
+    const arrival = await move(request, { ...options, operations });
+    return { sets: [arrival], losses: arrival.losses ?? [] };
+  };
+  const { sets, losses } = isSetName(name) ? await alone() : await moveRelease(request, options);
+  const arrivals = sets.flatMap((one) => (one.type === 'arrived' ? one : []));
+  const left = arrivals.flatMap((arrival) => arrival.left ?? []);
+  const arrived = arrivals.map(({ set }) => set);
+  const result = {
+    arrived,
+    left: await Promise.all(left.map((set) => readSideView(from, set))),
+    schedules: await findSchedules(from.client, arrived),
+    leftovers: isSetName(name) || arrived.length === 0 ? undefined : await readLeftovers(request),
+    beside: left[0] ? workloadsBeside(left[0], await readWorkloads(from, name.namespace)) : [],
+  };
+  print(finishedMoveText(request, result, access));
+  if (losses.length > 0) throw lossOf(losses);
 }
 
 async function readMovedSet(words: string, cluster: OpenCluster): Promise<SetName> {
+  const subject = parseNonSetSubject(words, cluster.namespace);
+  if (subject?.kind === 'Helm release') return subject;
   const name = await readSetName(words, cluster).catch((error: unknown) => {
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
   });
   if (name && !name.custom) return name;
-  throw new OrdinalError('ORD_MOVE_REFUSED', `"${words}" is not a StatefulSet or an OrdinalSet`, {
-    action: name ? operatedMoveAdvice(name.kind) : 'specify one as sts/web or oset/web',
-  });
+  throw new OrdinalError(
+    'ORD_MOVE_REFUSED',
+    `"${words}" is not a StatefulSet, an OrdinalSet or a Helm release`,
+    {
+      action: name
+        ? operatedMoveAdvice(name.kind)
+        : 'specify one as sts/web, oset/web or release/shop',
+    },
+  );
 }
+
+const routeOptionsOf = ({ to, otherKubeconfig, back }: MoveCommandOptions) => [
+  `--to=${to}`,
+  ...(otherKubeconfig ? ['--other-kubeconfig', otherKubeconfig] : []),
+  ...(back ? ['--back'] : []),
+];
 
 const settingsOf = (options: MoveCommandOptions): MoveSettings => ({
   isAtOnce: options.oneByOne ? false : options.atOnce,
@@ -154,19 +190,33 @@ function lossOf(losses: readonly string[]): OrdinalError {
 async function planOf(
   request: MoveRequest,
   settings: MoveSettings,
-  operations: PodOperations,
+  operationsOf: (set: SetName) => PodOperations,
 ): Promise<string> {
-  const seen = await preview(request, settings, operations);
-  if (!seen)
-    return `${request.name.name} already runs in ${request.to.name}; there is nothing to move\n`;
+  const { name, from, to } = request;
+  const alone = async () => {
+    const seen = await preview(request, settings, operationsOf(name));
+    return { previews: seen ? [seen] : [], skipped: [], remarks: [] };
+  };
+  const plan = isSetName(name)
+    ? await alone()
+    : await previewRelease(request, settings, operationsOf);
+  const skips = plan.skipped.map(({ type, request: { name: set } }) =>
+    eventText({ type: 'skips', set: set.name, hasArrived: type === 'arrived' }),
+  );
+  if (plan.previews.length === 0) {
+    const state = skips.length > 0 ? skips.join('') : `${name.name} already runs in ${to.name}; `;
+    return `${state}there is nothing to move\n`;
+  }
   // Without permission to query nodes, the PVCs' sizes are used.
   const fills = claimUsagesOf(
-    seen.side.claims,
-    await readNodeSummaries(request.from.client).catch(() => []),
+    plan.previews.flatMap(({ side }) => side.claims),
+    await readNodeSummaries(from.client).catch(() => []),
   );
   const usedBytes = new Map(
     fills.flatMap(({ claim, usedBytes: used }) => (used === undefined ? [] : [[claim, used]])),
   );
-  const members = forecastOf({ ...seen, usedBytes, bytesPerSecond: ASSUMED_BYTES_PER_SECOND });
-  return planText(request, seen, members);
+  const members = plan.previews.flatMap((seen) =>
+    forecastOf({ ...seen, usedBytes, bytesPerSecond: ASSUMED_BYTES_PER_SECOND }),
+  );
+  return skips.join('') + planText(request, plan, members);
 }

@@ -12,6 +12,7 @@ import {
   membersOf,
   MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
+  moveRecordText,
   overriddenFieldsOf,
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
@@ -27,6 +28,7 @@ import { emptyTargetSet } from './plan/new-objects.ts';
 import { obstaclesOf, moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
 import { schedulingGatePatch } from './plan/placeholders.ts';
 import type { PreMoveState, MoveSettings } from './plan/pre-move-state.ts';
+import type { QuotaDemand } from './plan/quota.ts';
 import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
 import { specHashesOf } from './plan/updates.ts';
 import type { PodOperations } from './pod-operations.ts';
@@ -44,6 +46,20 @@ export interface BeginMoveOptions extends MoveSettings {
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
 }
 
+export interface CheckOptions extends MoveSettings {
+  readonly operations: PodOperations;
+  /** Shared by the sets of a release, which have to fit into the quotas together. */
+  readonly demand?: QuotaDemand;
+}
+
+/** A move against which nothing stands, unless the user minds its concerns. */
+export interface CheckedMove {
+  readonly route: MoveEndpoints;
+  readonly survey: PreMoveState;
+  readonly concerns: readonly MoveConcern[];
+  readonly remarks: readonly string[];
+}
+
 /** Throws OrdinalError `ORD_MOVE_REFUSED` for the first obstacle. */
 export function refuseObstacles(survey: PreMoveState, settings: MoveSettings): void {
   const [obstacle] = obstaclesOf(survey, settings);
@@ -56,10 +72,13 @@ export function refuseUnconfirmable(concerns: readonly MoveConcern[]): void {
   if (refusal) throw new OrdinalError('ORD_MOVE_REFUSED', refusal.message, refusal);
 }
 
-async function confirmConcerns(concerns: readonly MoveConcern[], options: BeginMoveOptions) {
+export async function confirmConcerns(
+  concerns: readonly MoveConcern[],
+  options: Pick<BeginMoveOptions, 'confirm' | 'warn'>,
+) {
   if (!options.confirm) refuseUnconfirmable(concerns);
   for (const { warning } of concerns) options.warn(warning);
-  const doubts = concerns.flatMap(({ doubt }) => doubt ?? []);
+  const doubts = [...new Set(concerns.flatMap(({ doubt }) => doubt ?? []))];
   if (doubts.length === 0 || !options.confirm) return;
   if (await options.confirm(`Move although ${doubts.join(', and ')}?`)) return;
   throw new OrdinalError('ORD_MOVE_REFUSED', 'the move was declined, and changed nothing');
@@ -72,9 +91,9 @@ async function confirmConcerns(concerns: readonly MoveConcern[], options: BeginM
 export async function checkAdmission(
   route: MoveEndpoints,
   survey: PreMoveState,
-  options: Pick<BeginMoveOptions, 'operations' | 'storageClass' | 'isReversal'>,
+  options: CheckOptions,
 ): Promise<PersistentVolumeClaim[]> {
-  const { operations, storageClass } = options;
+  const { operations, storageClass, demand } = options;
   const { source, target } = survey;
   const record = { own: overriddenFieldsOf(source.set), shared: sharedClaims(survey) };
   // The user may have prepared a set with another template there.
@@ -85,19 +104,20 @@ export async function checkAdmission(
     await operations.checkAdmission(copyRequestOf({ from, to, record }, ordinal));
   }
   const obstacle =
-    !options.isReversal && (await podQuotaObstacle({ from, to, record }, membersOf(record)));
+    !options.isReversal &&
+    (await podQuotaObstacle({ from, to, record }, membersOf(record), demand));
   if (obstacle) throw new OrdinalError('ORD_MOVE_REFUSED', obstacle.message, obstacle);
   const classes = { known: target.classes, chosen: storageClass };
   const set = isPrepared ? to.set : emptyTargetSet(source.set, source.set, classes);
   const claims = { ordinals: membersOf(record), present: target.claims, storageClass };
-  return await tryTargetClaims({ from, to: { ...to, set }, record, ...claims });
+  return await tryTargetClaims({ from, to: { ...to, set }, record, ...claims }, demand);
 }
 
 /**
  * A move of which only the cleanup remained is reversed by a new one. That keeps its pace and only
  * warns, like the reversal of any unfinished move.
  */
-export function reversing(record: MoveRecord | undefined, options: BeginMoveOptions) {
+export function reversing<T extends MoveSettings>(record: MoveRecord | undefined, options: T): T {
   if (!record) return options;
   return {
     ...options,
@@ -113,30 +133,57 @@ export async function beginMove(
   set: AnySet,
   options: BeginMoveOptions,
 ): Promise<boolean> {
-  const { from, to, name } = route;
+  const checked = await checkMove(route, set, options);
+  await confirmConcerns(checked.concerns, options);
+  if (await removeOldSet(checked)) return false;
+  await writeRecord(checked, await prepareTarget(checked, options), options);
+  return true;
+}
+
+/** Changes nothing. Throws OrdinalError `ORD_MOVE_REFUSED`. */
+export async function checkMove(
+  route: MoveEndpoints,
+  set: AnySet,
+  options: CheckOptions,
+): Promise<CheckedMove> {
   const survey = await surveyClusters(route, set);
   refuseObstacles(survey, options);
-  const doubts = await refuseLostDatabases(from, survey.source, options.operations);
+  const doubts = await refuseLostDatabases(route.from, survey.source, options.operations);
   await checkAdmission(route, survey, options);
-  await confirmConcerns(concernsOf(survey, options), options);
+  const remarks = [...doubts, ...moveWarningsOf(survey, options)];
+  return { route, survey, concerns: concernsOf(survey, options), remarks };
+}
+
+/** Returns true if the target cluster had a set that must disappear first. */
+export async function removeOldSet({ route: { to, name }, survey }: CheckedMove): Promise<boolean> {
   const there = survey.target.set;
+  if (!there) return false;
   // A manifest that was applied in the target cluster since the last move may have changed the
   // template of the set there.
-  const isReapplied = there && runningOrdinalsOf(there).length > 0;
-  if (there && (isTerminating(there) || isOutdatedPlaceholder(there, set) || isReapplied)) {
-    // The old set is recreated, because many StatefulSet fields are immutable.
-    const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
-    await setClientOf(to, name)
-      .delete(objectNameOf(name), { preconditions, propagationPolicy: 'Orphan' })
-      // The garbage collector may have finished an earlier deletion since the survey.
-      .catch(ignoring(isNotFound));
+  const isReapplied = runningOrdinalsOf(there).length > 0;
+  if (!isTerminating(there) && !isOutdatedPlaceholder(there, survey.source.set) && !isReapplied)
     return false;
-  }
-  for (const remark of [...doubts, ...moveWarningsOf(survey, options)]) options.warn(remark);
-  await createTargetObjects(route, survey, options.warn);
+  // The old set is recreated, because many StatefulSet fields are immutable.
+  const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
+  await setClientOf(to, name)
+    .delete(objectNameOf(name), { preconditions, propagationPolicy: 'Orphan' })
+    // The garbage collector may have finished an earlier deletion since the survey.
+    .catch(ignoring(isNotFound));
+  return true;
+}
+
+/** Creates the objects and the empty set in the target cluster, and returns the first record. */
+export async function prepareTarget(
+  { route, survey, remarks }: CheckedMove,
+  options: Omit<BeginMoveOptions, 'operations'> & Pick<MoveRecord, 'release'>,
+): Promise<MoveRecord> {
+  const { set } = survey.source;
+  const { release, warn } = options;
+  for (const remark of remarks) warn(remark);
+  await createTargetObjects({ ...route, release }, survey, warn);
   const away = await ensureTargetSet(route, survey, options);
-  const record: MoveRecord = {
-    to: to.name,
+  return {
+    to: route.to.name,
     awayUid: uidOf(away),
     own: overriddenFieldsOf(set),
     heldOwners: overriddenFieldManagersOf(set),
@@ -144,15 +191,20 @@ export async function beginMove(
     atHome: set.spec?.replicas ?? 1,
     shared: sharedClaims(survey),
     isAtOnce: options.isAtOnce === true,
+    release,
   };
+}
+
+export async function writeRecord(
+  { route: { from, name }, survey }: CheckedMove,
+  record: MoveRecord,
+  { mover }: Pick<BeginMoveOptions, 'mover'>,
+): Promise<void> {
+  const { set } = survey.source;
   // A changed status is tolerated. Any other change causes a conflict and a new survey.
   const now = await readSet(from, name);
-  const annotations = {
-    [MOVE_ANNOTATION]: JSON.stringify(record),
-    [MOVE_OWNER_ANNOTATION]: options.mover,
-  };
+  const annotations = { [MOVE_ANNOTATION]: moveRecordText(record), [MOVE_OWNER_ANNOTATION]: mover };
   await changeSet(from, now && isSameSet(now, set) ? now : set, { annotations });
-  return true;
 }
 
 async function ensureTargetSet(

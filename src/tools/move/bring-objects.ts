@@ -10,7 +10,7 @@ import {
   isInvalid,
 } from '../../core/api/meta/status-error.ts';
 import { serviceExports } from '../../core/api/multicluster/service-resources.ts';
-import { annotationOf, PLACEHOLDER_FOR_ANNOTATION } from '../../core/api/ordinal/move-record.ts';
+import type { ReleaseMove } from '../../core/api/ordinal/move-record.ts';
 import { namespaces } from '../../core/api/resources.ts';
 import { fieldOwners, withFieldOwners } from '../backup/format/field-owners.ts';
 import { readSetObjects } from '../backup/objects/read-objects.ts';
@@ -18,7 +18,7 @@ import { withoutNodePorts } from '../backup/objects/renamed-objects.ts';
 import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
 import { objectCreator } from '../backup/restore/objects/create-objects.ts';
 import { restoreSteps } from '../backup/restore/objects/restore-order.ts';
-import { lastHelmRevisionOf, updateHelmHistory } from './helm-history.ts';
+import { isInstalledAtTarget, lastHelmRevisionOf, updateHelmHistory } from './helm-history.ts';
 import type { PreMoveState } from './plan/pre-move-state.ts';
 import type { MoveEndpoints } from './survey.ts';
 
@@ -28,11 +28,11 @@ export const portableObjectsOf = (objects: readonly KubernetesObject[]) =>
   withFieldOwners(objects.map(withoutClusterFields), fieldOwners(objects));
 
 export async function createTargetObjects(
-  route: MoveEndpoints,
+  route: MoveEndpoints & { readonly release?: ReleaseMove | undefined },
   survey: PreMoveState,
   warn: Warn,
 ): Promise<void> {
-  const { to, name } = route;
+  const { to, name, release } = route;
   await to.client
     .resource(namespaces)
     .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: name.namespace } })
@@ -41,14 +41,13 @@ export async function createTargetObjects(
   const present = await readSetObjects(to.client, name);
   const maker = objectCreator(to.client);
   const isRelease = isReleaseRecordOf(survey.source.set);
-  // If the user has installed the chart at the target, the two histories must not be mixed.
-  const isOurSet =
-    annotationOf(survey.target.set, PLACEHOLDER_FOR_ANNOTATION)?.includes(' ') === true;
   const records = survey.objects.filter(isRelease);
   const recordsThere = present.filter(isRelease);
-  const isInstalled = !isOurSet && survey.target.set !== undefined && recordsThere.length > 0;
+  const isInstalled = release?.isInstalledAtTarget ?? isInstalledAtTarget(survey, recordsThere);
   const isAhead = lastHelmRevisionOf(recordsThere) > lastHelmRevisionOf(records);
-  const hasOwnRelease = isInstalled || isAhead;
+  // Of several sets, only the first brings the history.
+  const follows = release !== undefined && release.sets[0]?.name !== name.name;
+  const keepsHistory = isInstalled || isAhead || follows;
   if (isAhead && records.length > 0)
     warn(`the Helm release has later revisions in ${to.name}, so its history there is kept`);
   for (const object of restoreSteps(portableObjectsOf(survey.objects)).before) {
@@ -56,7 +55,7 @@ export async function createTargetObjects(
     const same = present.find(
       (other) => other.kind === object.kind && nameOf(other) === nameOf(object),
     );
-    if (isRelease(object) && hasOwnRelease) continue;
+    if (isRelease(object) && keepsHistory) continue;
     // The default ServiceAccount always exists, and gets the pull secrets added.
     if (same && words !== 'ServiceAccount default') {
       // The survey has compared the Secrets and ConfigMaps.
@@ -72,7 +71,7 @@ export async function createTargetObjects(
       warn(`${words} has other node ports in ${to.name}`);
     });
   }
-  if (!hasOwnRelease) await updateHelmHistory(to, records, recordsThere);
+  if (!keepsHistory) await updateHelmHistory(to, records, recordsThere);
   await exportService(route, survey, warn);
 }
 

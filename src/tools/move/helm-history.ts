@@ -4,11 +4,22 @@ import type { Secret } from '../../core/api/generated/types.ts';
 import { jsonEqual } from '../../core/api/meta/json-equal.ts';
 import { nameOf, namespacedName, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
+import { annotationOf, PLACEHOLDER_FOR_ANNOTATION } from '../../core/api/ordinal/move-record.ts';
 import { configApiOf } from './compare-configs.ts';
+import type { PreMoveState } from './plan/pre-move-state.ts';
 import type { MoveCluster } from './site.ts';
 
 export const lastHelmRevisionOf = (records: readonly KubernetesObject[]) =>
   Math.max(0, ...records.map(({ metadata }) => Number(metadata.labels?.['version']) || 0));
+
+/** The user has installed the chart at the target, so the two histories must not be mixed. */
+export function isInstalledAtTarget(
+  { target: { set } }: PreMoveState,
+  recordsThere: readonly KubernetesObject[],
+): boolean {
+  const isOurSet = annotationOf(set, PLACEHOLDER_FOR_ANNOTATION)?.includes(' ') === true;
+  return !isOurSet && set !== undefined && recordsThere.length > 0;
+}
 
 /** `records` are those of the source cluster, and `present` those that the target had already. */
 export async function updateHelmHistory(

@@ -83,3 +83,22 @@ export async function lock(site: MoveCluster, set: SetName, options: MoveLockOpt
     await renewing;
   };
 }
+
+/** Takes the Leases of all these sets, or none. They expire together, so it waits only once. */
+export async function lockAll(
+  site: MoveCluster,
+  sets: readonly SetName[],
+  options: MoveLockOptions,
+) {
+  const byName = new Map(sets.map((set) => [set.name, set]));
+  const outcomes = await Promise.allSettled(
+    [...byName.values()].map((set) => lock(site, set, options)),
+  );
+  const unlock = async () => {
+    await Promise.all(outcomes.flatMap((one) => (one.status === 'fulfilled' ? one.value() : [])));
+  };
+  const failed = outcomes.find((one) => one.status === 'rejected');
+  if (!failed) return unlock;
+  await unlock();
+  throw failed.reason;
+}

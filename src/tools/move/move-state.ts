@@ -1,6 +1,7 @@
 // Determines the state of a move from its two sets.
 import { uidOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { runningOrdinalsOf } from '../../core/api/ordinal/members.ts';
 import {
   annotationOf,
   isPlaceholderFor,
@@ -37,7 +38,10 @@ export interface MoveRequest extends MoveEndpoints {
   readonly isBack: boolean;
 }
 
-const refusal = (message: string, action: string) =>
+export const isAvailable = (set: AnySet) =>
+  (set.status?.availableReplicas ?? 0) >= runningOrdinalsOf(set).length;
+
+export const refusal = (message: string, action: string) =>
   new OrdinalError('ORD_MOVE_REFUSED', message, { action });
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED`. */

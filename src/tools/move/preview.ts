@@ -7,15 +7,30 @@ import {
   membersOf,
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
-import { checkAdmission, refuseObstacles, refuseUnconfirmable } from './begin.ts';
+import { refuseWithoutConsent } from './begin-release.ts';
+import {
+  checkAdmission,
+  refuseObstacles,
+  refuseUnconfirmable,
+  type CheckOptions,
+} from './begin.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
-import { readMoveState, type MoveRequest } from './move-state.ts';
+import { readMoveState, type MoveRequest, type MoveState } from './move-state.ts';
 import { concernsOf, configWarning } from './plan/concerns.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
 import type { MoveSettings } from './plan/pre-move-state.ts';
+import { newQuotaDemand } from './plan/quota.ts';
 import type { PodOperations } from './pod-operations.ts';
+import { checkOtherWorkloads } from './release-leftovers.ts';
+import {
+  isBegun,
+  isNotBegun,
+  readReleaseState,
+  refusePartOfRelease,
+  type ReleaseSet,
+} from './release-state.ts';
 import { surveyClusters } from './survey.ts';
 import { tryTargetClaims } from './target-claims.ts';
 import { podQuotaObstacle } from './target-pods.ts';
@@ -35,6 +50,44 @@ export async function preview(
   operations: PodOperations,
 ): Promise<Preview | undefined> {
   const situation = await readMoveState(request);
+  await refusePartOfRelease(request, situation);
+  return await previewOf(request, situation, { ...settings, operations });
+}
+
+export interface ReleasePreview {
+  readonly previews: readonly Preview[];
+  readonly skipped: readonly ReleaseSet[];
+  readonly remarks: readonly string[];
+}
+
+/** The same for a Helm release, whose sets have to fit into the target's quotas together. */
+export async function previewRelease(
+  release: MoveRequest,
+  given: MoveSettings,
+  operationsOf: (set: MoveRequest['name']) => PodOperations,
+): Promise<ReleasePreview> {
+  const sets = await readReleaseState(release);
+  const [begun, waiting] = [sets.filter(isBegun), sets.filter(isNotBegun)];
+  const isNew = begun.length === 0 && waiting.length > 0;
+  if (isNew && waiting.length > 1) refuseWithoutConsent(release, waiting, given);
+  const remarks = isNew ? await checkOtherWorkloads(release) : [];
+  const pace = begun.some(({ record }) => record.release) && { isAtOnce: true };
+  const settings = { ...given, ...pace, isOfRelease: true, demand: newQuotaDemand() };
+  const previews: Preview[] = [];
+  for (const one of [...begun, ...waiting]) {
+    const operations = operationsOf(one.request.name);
+    const seen = await previewOf(one.request, one, { ...settings, operations });
+    if (seen) previews.push(seen);
+  }
+  return { previews, remarks, skipped: sets.filter((one) => !isBegun(one) && !isNotBegun(one)) };
+}
+
+async function previewOf(
+  request: MoveRequest,
+  situation: MoveState,
+  settings: CheckOptions,
+): Promise<Preview | undefined> {
+  const { operations, demand } = settings;
   if (situation.type === 'under-way') {
     const { sites, sets, record, goal } = situation;
     const from = otherSide(goal);
@@ -45,7 +98,7 @@ export async function preview(
     const route = { from: { ...side, site: sites[from] }, to, record };
     for (const ordinal of left) await operations.checkAdmission(copyRequestOf(route, ordinal));
     // An unfinished move can always be resumed or reversed, so a quota only gets a remark.
-    const overQuota = await podQuotaObstacle(route, left);
+    const overQuota = await podQuotaObstacle(route, left, demand);
     const { storageClass } = settings;
     const claims = { ordinals: left, present: survey.target.claims, storageClass };
     return {
@@ -53,7 +106,7 @@ export async function preview(
       record: { ...record, isAtOnce: settings.isAtOnce ?? record.isAtOnce },
       ordinals: goal === 'away' ? left.toReversed() : left,
       objects: [],
-      targetClaims: await tryTargetClaims({ ...route, ...claims }),
+      targetClaims: await tryTargetClaims({ ...route, ...claims }, demand),
       remarks: [configWarning(survey) ?? [], overQuota?.message ?? []].flat(),
     };
   }
@@ -63,7 +116,7 @@ export async function preview(
   refuseObstacles(survey, settings);
   const { hasOwnFiles: _withHelperPod, ...looks } = operations;
   const doubts = await refuseLostDatabases(request.from, survey.source, looks);
-  const targetClaims = await checkAdmission(request, survey, { ...settings, operations });
+  const targetClaims = await checkAdmission(request, survey, settings);
   const concerns = concernsOf(survey, settings);
   refuseUnconfirmable(concerns);
   const own = overriddenFieldsOf(set);

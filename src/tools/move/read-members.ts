@@ -31,6 +31,7 @@ export async function readMembers(
   const { objects, all, sets } = near;
   const { dependence, namesMember, electionRole, addresses } = membershipOf(set, objects);
   const watcher = await findSentinel(site.client, set, { pods, objects: all });
+  const voterRole = voterRoleOf(set, objects);
   const guess =
     watcher && namesMember
       ? `the Sentinel in ${titleOfWatcher(watcher)} may fail over between them`
@@ -41,14 +42,18 @@ export async function readMembers(
     electionRole,
     lossyFailover: addresses?.hasLossyFailover ? addresses.database : undefined,
     usesPodIps: addresses?.form === 'pod-ip',
-    bond: bondOf(set, watcher, near),
+    voterRole,
+    bond: bondOf(set, { watcher, role: voterRole }, sets),
     replicaSets: replicaSetsOf(set, sets.filter(hasMembers), all),
   };
 }
 
-function bondOf(set: AnySet, watcher: Watcher | undefined, near: Surroundings): Bond | undefined {
-  const siblings = workloadsBeside(set, near.sets).filter(isSet);
-  const role = voterRoleOf(set, near.objects);
+function bondOf(
+  set: AnySet,
+  { watcher, role }: { watcher: Watcher | undefined; role: string | undefined },
+  sets: readonly AnySet[],
+): Bond | undefined {
+  const siblings = workloadsBeside(set, sets).filter(isSet);
   if (role) {
     const cause = `the members of ${nameOf(set)} are the ${role} of another workload`;
     return { cause, isInRelease: siblings.length > 0 };

@@ -18,7 +18,7 @@ import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
 import { defaultAmong } from '../backup/restore/plan/cluster-storage.ts';
 import { copyRequestOf, type CopyRoute } from './copy-order.ts';
 import { claimFor, effectiveSizeOf } from './plan/new-objects.ts';
-import { quotaRefusalOf } from './plan/quota.ts';
+import { newQuotaDemand, quotaRefusalOf } from './plan/quota.ts';
 import type { MoveCluster } from './site.ts';
 
 interface ClaimTrial extends CopyRoute {
@@ -29,10 +29,13 @@ interface ClaimTrial extends CopyRoute {
 }
 
 /**
- * Returns the PVCs as the target has or would create them, with their StorageClass. Throws
- * OrdinalError `ORD_MOVE_REFUSED` with the server's reason.
+ * Returns the PVCs as the target has or would create them, with their StorageClass, and adds the
+ * new ones to `demand`. Throws OrdinalError `ORD_MOVE_REFUSED` with the server's reason.
  */
-export async function tryTargetClaims(trial: ClaimTrial): Promise<PersistentVolumeClaim[]> {
+export async function tryTargetClaims(
+  trial: ClaimTrial,
+  demand = newQuotaDemand(),
+): Promise<PersistentVolumeClaim[]> {
   const { from, to, present } = trial;
   const { client } = to.site;
   const listed = await listAll(client.resource(storageClasses), {}).catch(
@@ -60,7 +63,8 @@ export async function tryTargetClaims(trial: ClaimTrial): Promise<PersistentVolu
   }
   // A dry run is not charged to the quota, so the server has judged each PVC by itself.
   const quotas = created.length > 0 ? await readQuotas(to.site, namespaceOf(from.set)) : [];
-  const refusal = quotaRefusalOf(quotas, created);
+  demand.claims.push(...created);
+  const refusal = quotaRefusalOf(quotas, demand.claims);
   if (refusal) throw refused(to.site, refusal);
   return [...kept, ...created];
 }

@@ -1,5 +1,4 @@
 // Adds up the members that a move would start against the quotas of the target cluster.
-import type { Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { ignoring, StatusError } from '../../core/api/meta/status-error.ts';
 import { isOfflineMember } from '../../core/api/ordinal/move-record.ts';
@@ -8,7 +7,7 @@ import { newJobName } from '../../core/volume-copy/leased-job.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
 import type { CopyRoute } from './copy-order.ts';
 import type { Obstacle } from './plan/pre-move-state.ts';
-import { podQuotaRefusalOf } from './plan/quota.ts';
+import { newQuotaDemand, podQuotaRefusalOf } from './plan/quota.ts';
 import { readSideView } from './site.ts';
 import { withVolumes } from './target-admission.ts';
 import { readQuotas } from './target-claims.ts';
@@ -17,11 +16,12 @@ import { readQuotas } from './target-claims.ts';
 export async function podQuotaObstacle(
   { from, to, record }: CopyRoute,
   ordinals: readonly number[],
+  demand = newQuotaDemand(),
 ): Promise<Obstacle | undefined> {
   const namespace = namespaceOf(from.set);
   const quotas = await readQuotas(to.site, namespace);
   if (quotas.length === 0) return undefined;
-  const wanted: Pod[] = [];
+  const isAlone = demand.pods.length === 0;
   for (const ordinal of ordinals.filter((member) => !isOfflineMember(record, member))) {
     const { name, template } = memberOf(to.set, ordinal);
     const { metadata, spec } = withVolumes(template);
@@ -31,13 +31,14 @@ export async function podQuotaObstacle(
       .resource(pods)
       .create({ ...pod, metadata: { ...pod.metadata, name: newJobName() } }, { dryRun: true })
       .catch(ignoring((error) => error instanceof StatusError && error.code < 500));
-    wanted.push({ ...pod, spec: admitted?.spec ?? spec });
+    demand.pods.push({ ...pod, spec: admitted?.spec ?? spec });
   }
   const there = await readSideView(to.site, from.set);
-  const refusal = podQuotaRefusalOf(quotas, wanted, [...there.pods, ...there.placeholders]);
+  demand.replaced.push(...there.pods, ...there.placeholders);
+  const refusal = podQuotaRefusalOf(quotas, demand.pods, demand.replaced);
   if (refusal === undefined) return undefined;
   return {
-    message: `${to.site.name} has no room for all members of ${nameOf(from.set)}: ${refusal}`,
+    message: `${to.site.name} has no room for all members of ${isAlone ? nameOf(from.set) : 'the release'}: ${refusal}`,
     action: 'raise that quota there',
   };
 }

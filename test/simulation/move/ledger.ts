@@ -45,7 +45,7 @@ export class Ledger {
   readonly #volumes = new Map<string, number>();
   /** By volume: the name of the PVC whose writes it has. */
   readonly #writers = new Map<string, string>();
-  /** Copies whose pods are there, by the cluster that they write to. */
+  /** Copies whose pods are there, as `CLUSTER/SET` of what they write to. */
   readonly #copies = new Map<object, string>();
 
   constructor(options: LedgerOptions) {
@@ -159,12 +159,13 @@ export class Ledger {
     await this.lead(successor, LEADS.role);
   }
 
-  operationsOf(process: SimulatedProcess): PodOperations {
+  operationsOf(process: SimulatedProcess, set: string): PodOperations {
     const pause = () => sleep(process.clock, 1 + this.#options.random.integer(400));
     return {
       fence: async ({ name }) => {
         await pause();
-        for (const [copy, to] of this.#copies) if (to === name) this.#copies.delete(copy);
+        for (const [copy, to] of this.#copies)
+          if (to === `${name}/${set}`) this.#copies.delete(copy);
         return true;
       },
       checkAdmission: pause,
@@ -174,7 +175,7 @@ export class Ledger {
         await pause();
         await this.#bindForeign(order, pause);
         const copy = this.#copy(order, process);
-        this.#copies.set(copy, order.to.site.name);
+        this.#copies.set(copy, `${order.to.site.name}/${set}`);
         await pause();
         return copy;
       },

@@ -1,24 +1,45 @@
 // `ordinal move` over two simulated clusters; `npm run sim -- --move --seeds 1000` runs more.
 import { expect, test } from 'vitest';
-import { runKilledMove, runMove, type MoveBug } from './run-move.ts';
+import { runMove, runStruckMove, type MoveBug } from './run-move.ts';
 
 /** In 30213 the old manifest is applied to a source that runs no member any more. */
-const seeds = [1, 2, 3, 4, 5, 6, 30_213];
+const seeds = [1, 2, 3, 4, 6, 7, 30_213];
+/** These draw releases of two and of three sets. */
+const RELEASE_SEEDS = [5, 10, 15, 20];
 /** Draws an OrdinalSet of two members with hooks and a budget. */
 const SWEPT_SEED = 51;
 
-test.each(seeds)('seed %i: no write is lost, no ordinal runs twice, budgets hold', async (seed) => {
-  expect((await runMove(seed)).violation).toBeUndefined();
-});
+test.each([...seeds, ...RELEASE_SEEDS])(
+  'seed %i: no write is lost, no ordinal runs twice, budgets hold',
+  async (seed) => {
+    expect((await runMove(seed)).violation).toBeUndefined();
+  },
+);
 
-test('a move that is killed at any of its writes can be resumed or reversed', async () => {
-  let write = 0;
-  for (let wasKilled = true; wasKilled;) {
-    const run = await runKilledMove(SWEPT_SEED, ++write, write % 2 === 0);
-    expect(run.violation, `write ${write}`).toBeUndefined();
-    ({ wasKilled } = run);
-  }
-  expect(write).toBeGreaterThan(20);
+test.each([
+  ['a set', 'kill', SWEPT_SEED],
+  ['a release of two sets', 'kill', 5],
+  ['a release of two sets', 'interrupt', 5],
+  ['a release of three sets', 'kill', 10],
+] as const)(
+  'a move of %s that gets a %s at any of its writes can be resumed or reversed',
+  async (_, type, seed) => {
+    let write = 0;
+    for (let wasStruck = true; wasStruck;) {
+      const run = await runStruckMove(seed, { type, write: ++write, isBack: write % 2 === 0 });
+      expect(run.violation, `write ${write}`).toBeUndefined();
+      ({ wasStruck } = run);
+    }
+    expect(write).toBeGreaterThan(20);
+  },
+  600_000,
+);
+
+test('the simulation detects a release whose sets have no common decision', async () => {
+  const found = [];
+  for (const seed of RELEASE_SEEDS)
+    found.push((await runMove(seed, 'decides-alone')).violation?.invariant);
+  expect(found).toContain('oneClusterAtATime');
 }, 600_000);
 
 test.each<[MoveBug, RegExp]>([

@@ -1,5 +1,9 @@
 // The set that is moved, drawn from all that makes a difference to a move.
 import type { PodDisruptionBudget } from '../../../src/core/api/generated/types.ts';
+import {
+  HELM_RELEASE_NAME,
+  HELM_RELEASE_NAMESPACE,
+} from '../../../src/core/api/meta/helm-release.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
 import type { Random } from '../../../src/core/base/random.ts';
 import { NAMESPACE } from '../random-set.ts';
@@ -16,7 +20,25 @@ export interface DrawnSet {
   readonly needed: number;
 }
 
-export function drawSet(random: Random): DrawnSet {
+export const RELEASE = { kind: 'Helm release', namespace: NAMESPACE, name: 'shop' };
+export const OF_RELEASE = {
+  [HELM_RELEASE_NAME]: RELEASE.name,
+  [HELM_RELEASE_NAMESPACE]: NAMESPACE,
+};
+
+/** Every fifth seed has a release of two or three sets, and the others have one set. */
+export function drawSets(seed: number, random: Random): DrawnSet[] {
+  if (seed % 5 !== 0) return [drawSet(random, PLACE.name)];
+  return [PLACE.name, 'replicas', 'watch'].slice(0, seed % 10 === 0 ? 3 : 2).map((name) => {
+    const { set, ...rest } = drawSet(random, name);
+    // Sentinels are the first set of their release, whatever their name is.
+    const [container] = set.spec!.template.spec!.containers;
+    if (name === 'watch' && random.integer(2) === 0) container!.image = 'redis-sentinel:7';
+    return { ...rest, set: { ...set, metadata: { ...set.metadata, annotations: OF_RELEASE } } };
+  });
+}
+
+function drawSet(random: Random, app: string): DrawnSet {
   const oneIn = (bound: number) => random.integer(bound) === 0;
   const isOurs = oneIn(2);
   const start = oneIn(3) ? 7 : 0;
@@ -29,7 +51,7 @@ export function drawSet(random: Random): DrawnSet {
   const running = members.filter((ordinal) => !offline.includes(ordinal));
   const hasQuorum = isOurs && offline.length === 0 && replicas > 2 && oneIn(2);
   const hasBudget = !hasQuorum && running.length > 1 && oneIn(2);
-  const selector = { matchLabels: { app: 'db' } };
+  const selector = { matchLabels: { app } };
   const policy = () => (oneIn(2) ? 'Delete' : 'Retain');
   const hook = (name: string) => ({ command: [name] });
   const ours = {
@@ -44,11 +66,11 @@ export function drawSet(random: Random): DrawnSet {
   const set: AnySet = {
     apiVersion: isOurs ? 'apps.ordinal.dev/v1alpha1' : 'apps/v1',
     kind: isOurs ? 'OrdinalSet' : 'StatefulSet',
-    metadata: PLACE,
+    metadata: { ...PLACE, name: app },
     spec: {
       replicas,
       selector,
-      serviceName: 'db',
+      serviceName: app,
       podManagementPolicy: oneIn(2) ? 'Parallel' : 'OrderedReady',
       minReadySeconds: oneIn(4) ? 2 : 0,
       persistentVolumeClaimRetentionPolicy: { whenScaled: policy(), whenDeleted: policy() },
@@ -63,7 +85,7 @@ export function drawSet(random: Random): DrawnSet {
   };
   const limit = oneIn(2) ? { maxUnavailable: 1 } : { minAvailable: running.length - 1 };
   const type = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget' };
-  const metadata = { ...PLACE, name: 'budget' };
+  const metadata = { ...PLACE, name: `${app}-budget` };
   const budget = hasBudget ? { ...type, metadata, spec: { selector, ...limit } } : undefined;
   const needed = hasQuorum ? Math.floor(replicas / 2) + 1 : running.length - 1;
   return { set, budget, running, needed };

@@ -1,10 +1,11 @@
-// One seed: a set whose members write all the time is moved between two clusters, by commands that
-// are killed, frozen or interrupted at any request, and that resume or turn back at random.
+// One seed: a set or a release whose members write all the time is moved between two clusters, by
+// commands that are killed, frozen or interrupted at any request, and resume or turn back at random.
 import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { semanticEqual } from '../../../src/core/api/meta/json-equal.ts';
-import { nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
+import { nameOf, namespacedName, uidOf } from '../../../src/core/api/meta/object.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import { podNameOf } from '../../../src/core/api/ordinal/members.ts';
 import {
   MOVE_ANNOTATION,
   MOVED_FROM,
@@ -22,15 +23,19 @@ import { createClient } from '../../../src/core/client/create-client.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/judge-emptiness.ts';
 import { isUp } from '../../../src/core/workload/plan/working-pods.ts';
+import type { MoveOptions } from '../../../src/tools/move/move-options.ts';
+import { moveRelease, type ReleaseMoveOptions } from '../../../src/tools/move/move-release.ts';
 import { move } from '../../../src/tools/move/move.ts';
 import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
+import { ReleaseParty } from '../../../src/tools/move/release-party.ts';
 import { setClientOf, type MoveCluster } from '../../../src/tools/move/site.ts';
 import { DataLedger } from '../../support/ledger/data-ledger.ts';
 import { Reality } from '../reality.ts';
 import { SimulatedProcess } from '../simulated-process.ts';
 import { World, type Violation } from '../world.ts';
 import { Ledger, FOREIGN } from './ledger.ts';
-import { drawSet, LEADS, PLACE, type DrawnSet } from './random-mover-set.ts';
+import { drawSets, LEADS, OF_RELEASE, PLACE, RELEASE, type DrawnSet } from './random-mover-set.ts';
+import { ReleaseReality } from './release-reality.ts';
 import { SmallCluster } from './small-cluster.ts';
 
 /** Each takes one safety away, from outside. */
@@ -38,7 +43,8 @@ export type MoveBug =
   | 'skips-last-pass'
   | 'overlooks-pods'
   | 'overlooks-budgets'
-  | 'overlooks-files';
+  | 'overlooks-files'
+  | 'decides-alone';
 
 export interface MoveRun {
   readonly violation: Violation | undefined;
@@ -67,7 +73,10 @@ const PATIENCE_MS = 600_000;
 export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
   await loadSchemaCompilers();
   const run = new Run(seed, bug);
-  await run.play();
+  const { read } = ReleaseParty.prototype;
+  // Each set then takes itself for the first, and has nobody to wait for.
+  if (bug === 'decides-alone') ReleaseParty.prototype.read = async () => ({ followers: [] });
+  await run.play().finally(() => (ReleaseParty.prototype.read = read));
   return {
     violation: run.world.violation,
     trace: run.world.trace,
@@ -75,21 +84,31 @@ export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
   };
 }
 
-/** Injects no other fault than one kill, as the command sends its write of this number. */
-export async function runKilledMove(seed: number, write: number, isBack: boolean) {
+interface SingleStrike {
+  readonly type: 'kill' | 'interrupt';
+  /** The number of the write at which it strikes. */
+  readonly write: number;
+  /** The next command reverses the move. */
+  readonly isBack: boolean;
+}
+
+/** Injects no other fault than one kill or one Ctrl-C. */
+export async function runStruckMove(seed: number, strike: SingleStrike) {
   await loadSchemaCompilers();
   const run = new Run(seed, undefined);
-  await run.playKill(write, isBack);
-  return { violation: run.world.violation, wasKilled: run.interruptions > 0 };
+  await run.playStrike(strike);
+  return { violation: run.world.violation, wasStruck: run.interruptions > 0 };
 }
 
 class Run {
   readonly world = new World();
   interruptions = 0;
-  readonly #reality = new Reality(this.world);
+  readonly #reality: Reality;
   readonly #random: Random;
   readonly #bug: MoveBug | undefined;
-  readonly #drawn: DrawnSet;
+  readonly #drawn: readonly DrawnSet[];
+  /** The names of the members that have pods. */
+  readonly #members: readonly string[];
   readonly #clusters: readonly [SmallCluster, SmallCluster];
   readonly #ledger: Ledger;
   readonly #data = new DataLedger({
@@ -104,25 +123,31 @@ class Run {
 
   constructor(seed: number, bug: MoveBug | undefined) {
     const world = this.world;
-    const reality = this.#reality;
     const random = seededRandom(seed);
-    [this.#random, this.#bug, this.#drawn] = [random, bug, drawSet(random)];
-    this.#meetsForeignVolume = seed % 4 === 2;
-    this.#isAtOnce = random.integer(8) === 0;
+    [this.#random, this.#bug, this.#drawn] = [random, bug, drawSets(seed, random)];
+    this.#members = this.#drawn.flatMap(({ set, running }) =>
+      running.map((ordinal) => podNameOf(set, ordinal)),
+    );
+    const keys = this.#members.map((name) => `${PLACE.namespace}/${name}`);
+    const reality = this.#isRelease ? new ReleaseReality(world, keys) : new Reality(world);
+    this.#reality = reality;
+    this.#meetsForeignVolume = seed % 4 === 2 && !this.#isRelease;
+    this.#isAtOnce = random.integer(8) === 0 || this.#isRelease;
     const ledger = new Ledger({ world, reality, random, clusters: () => this.#clusters });
     const pace = { latencyMs: [2, 10, 60][random.integer(3)]!, paceMs: 100 + random.integer(2000) };
     const runInPod = async (pod: Pod, { command }: { command: readonly string[] }) => {
       await ledger.runHook(pod, command);
       return { exitCode: 0, output: '' };
     };
-    const options = { world, reality, random, kind: this.#drawn.set.kind, runInPod, ...pace };
+    const kinds = new Set(this.#drawn.map(({ set }) => set.kind));
+    const options = { world, reality, random, kinds, runInPod, ...pace };
     const [a, b] = ['a', 'b'].map((name) => new SmallCluster({ name, ...options }));
     this.#clusters = [a!, b!];
     this.#ledger = ledger;
   }
 
-  /** Returns the set as it is before the move. */
-  async #begin(): Promise<AnySet | undefined> {
+  /** Returns the sets as they are before the move. */
+  async #begin(): Promise<AnySet[] | undefined> {
     const { world } = this;
     const before = await this.#until(this.#setUp());
     await world.run(world.elapsedMs + PATIENCE_MS, () => this.#ready().length === this.#count);
@@ -132,7 +157,7 @@ class Run {
     return before;
   }
 
-  async #finish(before: AnySet | undefined, isBack: boolean): Promise<void> {
+  async #finish(before: AnySet[] | undefined, isBack: boolean): Promise<void> {
     const { world } = this;
     const complaint = await this.#until(this.#command(isBack));
     if (complaint) world.fail('comesRight', complaint);
@@ -172,9 +197,16 @@ class Run {
     );
   }
 
-  async playKill(write: number, isBack: boolean): Promise<void> {
+  async playStrike({ type, write, isBack }: SingleStrike): Promise<void> {
+    const { world } = this;
     const before = await this.#begin();
-    await this.#until(this.#command(false, { type: 'kill', requests: write, ofWrites: true }));
+    await this.#until(this.#command(false, { type, requests: write, ofWrites: true }));
+    if (type === 'interrupt') {
+      await world.run(world.elapsedMs + PATIENCE_MS, () => this.#living.size === 0);
+      const runsAll = () => this.#ready().length === this.#count;
+      await world.run(world.elapsedMs + PATIENCE_MS, runsAll);
+      if (!runsAll()) world.fail('comesRight', 'members stay down after Ctrl-C');
+    }
     await this.#finish(before, isBack);
   }
 
@@ -188,7 +220,7 @@ class Run {
     for (let left = random.integer(COMMANDS_MAX); left > 0 && !world.violation; left--) {
       this.#trouble();
       const type = (['kill', 'kill', 'kill', 'freeze', 'interrupt'] as const)[random.integer(5)]!;
-      const requests = 1 + random.integer([20, 150, 600][random.integer(3)]!);
+      const requests = 1 + random.integer([20, 150, 600][random.integer(3)]! * this.#drawn.length);
       await this.#until(this.#command(isBack, { type, requests }));
       await world.run(world.elapsedMs + random.integer(1500));
       if (random.integer(4) === 0) isBack = !isBack;
@@ -202,7 +234,11 @@ class Run {
   }
 
   get #count(): number {
-    return this.#drawn.running.length;
+    return this.#members.length;
+  }
+
+  get #isRelease(): boolean {
+    return this.#drawn.length > 1;
   }
 
   #ready = () => this.#ledger.members().filter(({ pod }) => pod && isUp(pod));
@@ -220,17 +256,20 @@ class Run {
     return outcome?.value;
   }
 
-  async #setUp(): Promise<AnySet> {
-    const { set, budget } = this.#drawn;
+  async #setUp(): Promise<AnySet[]> {
     const [a] = this.#clusters;
     for (const cluster of this.#clusters) await cluster.start();
-    if (budget) await a.users.client.resource(podDisruptionBudgets).create(budget);
-    return await setClientOf(this.#siteOf(a), set).create(set);
+    const sets: AnySet[] = [];
+    for (const { set, budget } of this.#drawn) {
+      if (budget) await a.users.client.resource(podDisruptionBudgets).create(budget);
+      sets.push(await setClientOf(this.#siteOf(a), set).create(set));
+    }
+    return sets;
   }
 
   async #elect(): Promise<void> {
     const ready = this.#ready();
-    if (this.#drawn.set.kind !== 'OrdinalSet') return;
+    if (!this.#drawn.some(({ set }) => set.kind === 'OrdinalSet')) return;
     await this.#ledger.lead(ready[this.#random.integer(ready.length)]!, LEADS.role);
     // Until all have joined, and the set says so.
     await new Promise<void>((resolve) => this.world.schedule(5000, resolve));
@@ -256,15 +295,15 @@ class Run {
 
   /** Somebody applies the old manifest at the source in the middle of the move. */
   async #applyAgain(): Promise<void> {
-    const { set } = this.#drawn;
+    const { set } = this.#drawn[this.#isRelease ? this.#random.integer(this.#drawn.length) : 0]!;
     for (const cluster of this.#clusters) {
       const api = setClientOf(this.#siteOf(cluster), set);
-      const now = await api.get(PLACE);
+      const now = await api.get(namespacedName(set));
       const record = moveRecordOf(now);
       if (typeof record !== 'object' || record.isEnding) continue;
       const { resourceVersion } = now.metadata;
       const body = { metadata: { resourceVersion }, spec: set.spec };
-      await api.patch(PLACE, { type: 'merge', body });
+      await api.patch(namespacedName(set), { type: 'merge', body });
     }
   }
 
@@ -306,15 +345,16 @@ class Run {
       const [a, b] = this.#clusters.map((cluster) =>
         this.#site(cluster, command, !!strike && !strike.ofWrites),
       );
-      const name = { ...PLACE, kind: this.#drawn.set.kind };
+      const name = this.#isRelease ? RELEASE : { ...PLACE, kind: this.#drawn[0]!.set.kind };
       const journey = { from: isBack ? b! : a!, to: isBack ? a! : b!, name, isBack };
       const ended = (complaint: string) => {
         world.log(process.name, `ends ${complaint}`);
         this.#living.delete(process);
         resolve(complaint);
       };
-      move(journey, {
-        operations: this.#operations(process),
+      const options: MoveOptions & ReleaseMoveOptions = {
+        operations: this.#operations(process, PLACE.name),
+        operationsOf: (set) => this.#operations(process, set.name),
         clock: process.clock,
         mover: process.name,
         signal: interruption.signal,
@@ -322,7 +362,8 @@ class Run {
         isAtOnce: this.#isAtOnce,
         warn: (text) => world.log(process.name, text),
         tell: (event) => world.log(process.name, JSON.stringify(event)),
-      }).then(
+      };
+      (this.#isRelease ? moveRelease : move)(journey, options).then(
         () => ended(''),
         (error: unknown) => {
           if (error instanceof TypeError) world.fail('noInternalErrors', error.stack ?? '');
@@ -368,15 +409,15 @@ class Run {
     const leads = pod.metadata.labels?.['role'] === LEADS.role && this.#count > 1;
     const isAlone = this.#living.size === 1;
     return () => {
-      if (ready.size <= this.#drawn.needed) {
+      if (ready.size <= this.#drawn[0]!.needed) {
         this.world.fail('keepsBudgets', `${name} stops with ${ready.size} ready`);
       }
       if (leads && isAlone) this.world.fail('handsOver', `${name} stops while it leads`);
     };
   }
 
-  #operations(process: SimulatedProcess): PodOperations {
-    const operations = this.#ledger.operationsOf(process);
+  #operations(process: SimulatedProcess, set: string): PodOperations {
+    const operations = this.#ledger.operationsOf(process, set);
     const nothing = { sentBytes: 0, totalBytes: 0, isQuiet: true };
     const open: PodOperations['open'] = async (order) => {
       if (this.#ledger.breaksOneIn > 0) this.#ail();
@@ -389,15 +430,19 @@ class Run {
     return { ...operations, open };
   }
 
-  async #checkEnd(before: AnySet, isBack: boolean): Promise<void> {
+  async #checkEnd(sets: readonly AnySet[], isBack: boolean): Promise<void> {
     const fail = (text: string) => this.world.fail('comesRight', text);
     const goal = this.#clusters[isBack ? 0 : 1];
-    const set = await setClientOf(this.#siteOf(goal), before).get(PLACE);
-    if (!semanticEqual(set.spec, before.spec)) fail(`the spec is ${JSON.stringify(set.spec)}`);
-    const marks = Object.keys(set.metadata.annotations ?? {}).filter((key) => key !== MOVED_FROM);
-    if (marks.length > 0) fail(`the set has ${marks.join()}`);
+    for (const before of sets) {
+      const set = await setClientOf(this.#siteOf(goal), before).get(namespacedName(before));
+      if (!semanticEqual(set.spec, before.spec)) fail(`the spec is ${JSON.stringify(set.spec)}`);
+      const marks = Object.keys(set.metadata.annotations ?? {}).filter(
+        (key) => key !== MOVED_FROM && !(key in OF_RELEASE),
+      );
+      if (marks.length > 0) fail(`the set has ${marks.join()}`);
+    }
     const where = this.#ledger.members().map(({ cluster, pod }) => cluster.name + nameOf(pod));
-    const wanted = this.#drawn.running.map((ordinal) => `${goal.name}${PLACE.name}-${ordinal}`);
+    const wanted = this.#members.map((name) => goal.name + name);
     if (where.toSorted().join() !== wanted.toSorted().join()) fail(`the pods are ${where.join()}`);
     if (goal.history.objects(pods).size !== this.#reality.processes.size) fail('not all pods run');
     const call = this.#ledger.calls.find((candidate) => !candidate.startsWith('hand-over'));

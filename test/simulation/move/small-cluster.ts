@@ -24,7 +24,7 @@ export interface SmallClusterOptions {
   /** One for both clusters: no pod name may run twice in it. */
   readonly reality: Reality;
   readonly random: Random;
-  readonly kind: AnySet['kind'];
+  readonly kinds: ReadonlySet<AnySet['kind']>;
   readonly latencyMs: number;
   readonly paceMs: number;
   readonly runInPod: RunInPod;
@@ -81,15 +81,17 @@ export class SmallCluster {
   }
 }
 
-function engineProgram({ world, kind, runInPod }: SmallClusterOptions): Program {
+function engineProgram({ world, kinds, runInPod }: SmallClusterOptions): Program {
   return ({ process: { clock, name }, client, random }) => {
     const logger = internalErrors(world, name);
     const informers = createInformerFactory({ client, clock, random, logger });
-    const controller = createStatefulSetController(
-      { client, informers, clock, random, logger },
-      { maxUnavailable: false, recreate: false, emulatedVersion: GATES.emulatedVersion },
-      kind === 'OrdinalSet' ? ordinalSetKind(GATES, runInPod) : STATEFUL_SETS,
+    const controllers = [...kinds].map((kind) =>
+      createStatefulSetController(
+        { client, informers, clock, random, logger },
+        { maxUnavailable: false, recreate: false, emulatedVersion: GATES.emulatedVersion },
+        kind === 'OrdinalSet' ? ordinalSetKind(GATES, runInPod) : STATEFUL_SETS,
+      ),
     );
-    void createManager({ informers, controllers: [controller] }).start();
+    void createManager({ informers, controllers }).start();
   };
 }

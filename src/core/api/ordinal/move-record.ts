@@ -51,6 +51,25 @@ export type OverriddenFields = Pick<AnySetSpec, (typeof OVERRIDDEN_FIELDS)[numbe
 /** A hash for each field of the spec, except for OVERRIDDEN_FIELDS. */
 export type SpecHashes = Readonly<Record<string, string>>;
 
+/** Several sets of a Helm release that move together. The record of each set has the same. */
+export interface ReleaseMove {
+  readonly name: string;
+  /** The record of the first set decides where the members of all sets run. */
+  readonly sets: readonly { readonly kind: string; readonly name: string }[];
+  /** The user has installed the chart in the other cluster, so Helm's history there is kept. */
+  readonly isInstalledAtTarget: boolean;
+  /** The first set runs Sentinels, and the others stop only when those are gone. */
+  readonly sentinelsStopFirst: boolean;
+}
+
+/** Members that neither set runs for now, and the nodes that ran them. */
+interface StoppedMembers {
+  readonly ordinals: number[];
+  readonly nodes: string[];
+  /** In a set that follows the first of its release: the last copy is complete. */
+  readonly isCopied?: boolean;
+}
+
 /** The progress of a move. Records that version 0.1.0 wrote lack `heldOwners` and `specs`. */
 export interface MoveRecord {
   /** The other cluster's kubeconfig context, for display. */
@@ -71,8 +90,7 @@ export interface MoveRecord {
    * ordinals.
    */
   readonly atHome: number;
-  /** Members that neither set runs for now, and the nodes that ran them. */
-  readonly stopped?: { readonly ordinals: number[]; readonly nodes: string[] } | undefined;
+  readonly stopped?: StoppedMembers | undefined;
   /** PVCs that the pod template names directly. They move with the set's only member. */
   readonly shared: readonly string[];
   readonly isAtOnce: boolean;
@@ -80,6 +98,7 @@ export interface MoveRecord {
   readonly isEnding?: boolean;
   /** Data that may have been lost on the way. The command that ends the move reports it. */
   readonly losses?: readonly string[];
+  readonly release?: ReleaseMove | undefined;
 }
 
 export type MoveSide = 'home' | 'away';
@@ -88,12 +107,40 @@ export const otherSide = (side: MoveSide): MoveSide => (side === 'home' ? 'away'
 export const annotationOf = (object: Pick<AnySet, 'metadata'> | undefined, key: string) =>
   object?.metadata.annotations?.[key];
 
+/** The format of a record with a release. Any other record has no number. */
+const RELEASE_FORMAT = 2;
+
+/**
+ * The value of the annotation. With a release the record is nested, so that earlier versions cannot
+ * read it. They would restart this set while the others run in the other cluster.
+ */
+export function moveRecordText({ release, ...set }: MoveRecord): string {
+  return JSON.stringify(release ? { format: RELEASE_FORMAT, release, set } : set);
+}
+
+function parseRecord(text: string): MoveRecord {
+  const stored = JSON.parse(text) as MoveRecord & { format?: number; set: MoveRecord };
+  if (stored.format === undefined) return stored;
+  const { format, release, set } = stored;
+  const names = [release!, ...release!.sets].map(({ name }) => name);
+  const isValid = names.length > 1 && names.every((name) => typeof name === 'string');
+  if (format !== RELEASE_FORMAT || !isValid) throw new Error('the record has an unknown format');
+  return { ...set, release };
+}
+
+/** The set's record, if that is of a release which moves together with the set `name`. */
+export function releaseRecordOf(set: AnySet | undefined, name: string): MoveRecord | undefined {
+  const record = moveRecordOf(set);
+  if (typeof record !== 'object') return undefined;
+  return record.release?.sets.some((listed) => listed.name === name) ? record : undefined;
+}
+
 /** Returns `unreadable` if the annotation is malformed. */
 export function moveRecordOf(set: AnySet | undefined): MoveRecord | 'unreadable' | undefined {
   const text = annotationOf(set, MOVE_ANNOTATION);
   if (text === undefined) return undefined;
   try {
-    const record = JSON.parse(text) as MoveRecord;
+    const record = parseRecord(text);
     const { atHome, shared, awayUid } = record;
     const fits = Number.isInteger(atHome) && atHome >= 0 && atHome <= membersOf(record).length;
     const { stopped = { ordinals: [] }, specs = { home: {}, away: {} }, heldOwners = [] } = record;

@@ -39,6 +39,8 @@ export interface ConfigDifference {
   readonly fields: readonly ('data' | 'binaryData')[];
   /** The object in the target cluster cannot be patched. */
   readonly isImmutable: boolean;
+  /** It was applied on the server there, so a patch takes fields away from Helm 4 or Flux. */
+  readonly isApplied?: boolean;
   /** The UIDs and resource versions of the two objects, in an order that ignores the direction. */
   readonly versions: string;
   /** It differed at the first move, and has changed in neither cluster since. */
@@ -91,7 +93,11 @@ export function configDifferenceOf(
     .map((object) => `${uidOf(object)}@${object.metadata.resourceVersion}`)
     .toSorted()
     .join(' ');
-  return { ...place, fields, isImmutable: there.immutable === true, versions };
+  const isApplied = [source, target].every(({ metadata }) =>
+    metadata.managedFields?.some(({ operation }) => operation === 'Apply'),
+  );
+  const isImmutable = there.immutable === true;
+  return { ...place, fields, isImmutable, ...(isApplied && { isApplied }), versions };
 }
 
 export const isRecordedOn = (set: KubernetesObject | undefined, { versions }: ConfigDifference) =>
@@ -110,29 +116,35 @@ export function differenceText(differences: readonly ConfigDifference[], target:
 }
 
 /**
- * One line for each object, which copies its content. That passes through a pipe, so it appears
- * neither on the screen nor in the arguments of a process.
+ * The lines that copy the content of each object. That passes through a pipe, so it appears neither
+ * on the screen nor in the arguments of a process.
  */
 export function copyConfigLines(
   differences: readonly ConfigDifference[],
   { from, to }: { readonly from: NamedCluster; readonly to: NamedCluster },
 ): string {
-  const lines = differences.map(({ kind, namespace, name, fields, isImmutable }) => {
+  const lines = differences.flatMap(({ kind, namespace, name, fields, isImmutable, isApplied }) => {
     const object = [`${kind.toLowerCase()}/${name}`, '-n', namespace];
     const kubectl = ({ commandOptions = [] }: NamedCluster, ...args: string[]) =>
       commandLine(commandOf('kubectl', ...commandOptions, ...args));
-    if (isImmutable) {
-      const read = kubectl(from, 'get', ...object, '-o', 'json');
-      // The garbage collector would delete an object whose owners are in the other cluster.
-      const orphan = ['--type', 'merge', '-p', '{"metadata":{"ownerReferences":null}}'];
-      const strip = kubectl(from, 'patch', '--local', '-f', '-', ...orphan, '-o', 'json');
-      return `${read} | ${strip} | ${kubectl(to, 'replace', '--force', '-n', namespace, '-f', '-')}`;
-    }
-    const patch = fields
-      .map((field) => String.raw`- op: add{"\n"}  path: /${field}{"\n"}  value: {.${field}}{"\n"}`)
-      .join('');
-    const read = kubectl(from, 'get', ...object, '-o', `jsonpath=${patch}`);
-    return `${read} | ${kubectl(to, 'patch', ...object, '--type', 'json', '--patch-file', '/dev/stdin')}`;
+    const copy = (paths: readonly string[], ...options: string[]) => {
+      const patch = paths.map(
+        (path) =>
+          String.raw`- op: add{"\n"}  path: /${path}{"\n"}  value: {.${path.replace('/', '.')}}{"\n"}`,
+      );
+      const read = kubectl(from, 'get', ...object, ...options, '-o', `jsonpath=${patch.join('')}`);
+      return `${read} | ${kubectl(to, 'patch', ...object, '--type', 'json', '--patch-file', '/dev/stdin')}`;
+    };
+    // The field managers need a write of their own, because the one that changes a field gets it.
+    // Without them, the next server-side apply of that field would report a conflict.
+    const managers = isApplied ? [copy(['metadata/managedFields'], '--show-managed-fields')] : [];
+    if (!isImmutable) return [copy(fields), ...managers];
+    const read = kubectl(from, 'get', ...object, '-o', 'json');
+    // The garbage collector would delete an object whose owners are in the other cluster.
+    const orphan = ['--type', 'merge', '-p', '{"metadata":{"ownerReferences":null}}'];
+    const strip = kubectl(from, 'patch', '--local', '-f', '-', ...orphan, '-o', 'json');
+    const replace = kubectl(to, 'replace', '--force', '-n', namespace, '-f', '-');
+    return [`${read} | ${strip} | ${replace}`, ...managers];
   });
   return lines.map((line) => `\n  ${line}`).join('');
 }

@@ -58,7 +58,8 @@ function chooseStep(view: MoveView, goal: MoveSide | undefined, progress: CopyPr
   const { stopped } = record;
   const from =
     stopped && membersOnSide(record, 'home').includes(stopped.ordinals[0]!) ? 'home' : 'away';
-  if (stopped && (goal !== otherSide(from) || mayHaveOutdatedSpec(view, goal))) {
+  const mayRestart = stopped && !progress.isDecided;
+  if (mayRestart && (goal !== otherSide(from) || mayHaveOutdatedSpec(view, goal))) {
     return { type: 'restart', record: { ...record, stopped: undefined } };
   }
   const shaping =

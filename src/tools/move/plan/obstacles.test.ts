@@ -24,6 +24,7 @@ function surveyOf({ source, target, ...rest }: Changes): PreMoveState {
     link: 'complete',
     origin: { name: 'a' },
     members: {},
+    workloads: [],
     differences: [],
     isReturn: false,
     ...rest,
@@ -169,4 +170,40 @@ test.each<[string, string[], Changes, MoveSettings?]>([
     return doubt ? 'asks' : 'warns';
   });
   expect(reactions).toEqual(wanted);
+});
+
+const ofShop = { annotations: { 'meta.helm.sh/release-name': 'shop' } };
+const released = {
+  source: { set: setWith({ replicas: 1 }, ofShop), pods: [pod(0)] },
+  objects: [
+    { apiVersion: 'v1', kind: 'Secret', metadata: { labels: { owner: 'helm', name: 'shop' } } },
+  ],
+};
+const sibling = setWith({}, { ...ofShop, name: 'read', uid: 'other' });
+
+test.each([true, false])(
+  'a set with a separate Sentinel needs an option even over a link; the release is named: %s',
+  (isInRelease) => {
+    const survey = surveyOf({ ...released, members: { bond: { cause: 'watched', isInRelease } } });
+    const [obstacle] = obstaclesOf(survey, {});
+    expect(obstacle?.action.includes('move release/shop')).toBe(isInRelease);
+    for (const isAtOnce of [true, false]) expect(obstaclesOf(survey, { isAtOnce })).toEqual([]);
+  },
+);
+
+test('a primary that leaves its replicas gets a warning that names the release', () => {
+  const survey = surveyOf({ ...released, members: { replicaSets: [sibling] } });
+  expect(obstaclesOf(survey, {})).toEqual([]);
+  expect(concernsOf(survey, {})).toEqual([
+    { warning: expect.stringMatching(/in read.*move release\/shop/) },
+  ]);
+  expect(concernsOf(survey, { isOfRelease: true })).toEqual([]);
+});
+
+test('other workloads of the release are mentioned only if some stay behind', () => {
+  const warnings = (workloads: PreMoveState['workloads'], settings?: MoveSettings) =>
+    moveWarningsOf(surveyOf({ ...released, workloads }), settings);
+  expect(warnings([released.source.set, setWith({}, { name: 'foreign', uid: 'f' })])).toEqual([]);
+  expect(warnings([sibling])).toEqual([expect.stringContaining('statefulset/read')]);
+  expect(warnings([sibling], { isOfRelease: true })).toEqual([]);
 });

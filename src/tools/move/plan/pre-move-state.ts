@@ -35,6 +35,7 @@ export interface PreMoveState {
     /** The program whose failover may lose acknowledged writes. */
     readonly lossyFailover?: string | undefined;
     readonly usesPodIps?: boolean;
+    readonly voterRole?: 'Sentinels' | 'arbiters' | undefined;
     /** The members must not leave another workload behind. */
     readonly bond?: Bond | undefined;
     /** The other sets that replicate from this one. */

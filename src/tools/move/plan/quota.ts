@@ -9,6 +9,16 @@ import { chargeQuota, type QuotaCharge } from '../../../core/api/quota/charge-qu
 import { claimEvaluator } from '../../../core/api/quota/claim-evaluator.ts';
 import { podEvaluator } from '../../../core/api/quota/pod-evaluator.ts';
 
+/** What the sets of a release that were checked so far need in the target cluster. */
+export interface QuotaDemand {
+  readonly claims: PersistentVolumeClaim[];
+  readonly pods: Pod[];
+  /** The pods there that those replace. */
+  readonly replaced: Pod[];
+}
+
+export const newQuotaDemand = (): QuotaDemand => ({ claims: [], pods: [], replaced: [] });
+
 /** What the API server would answer to the first PVC that does not fit. */
 export function quotaRefusalOf(
   quotas: readonly ResourceQuota[],

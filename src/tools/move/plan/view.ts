@@ -47,6 +47,8 @@ export interface CopyProgress {
   readonly cannotKeepClaims?: boolean;
   /** The ordinals whose placeholders a cluster has refused. */
   readonly refusedPlaceholders?: readonly number[];
+  /** Other sets of the release have left, so stopped members cannot restart where they were. */
+  readonly isDecided?: boolean;
 }
 
 /** The members in transit. */
@@ -56,7 +58,7 @@ export interface Transfer {
 }
 
 export type MoveStep =
-  | { type: 'wait'; what: string }
+  | { type: 'wait'; what: string; isForOtherSets?: boolean }
   | { type: 'refuse'; message: string; action: string; side?: MoveSide }
   | { type: 'shape'; side: MoveSide; shape: OverriddenFields; warning?: string | undefined }
   | { type: 'create-placeholder'; side: MoveSide; ordinal: number }
@@ -72,5 +74,6 @@ export type MoveStep =
   | { type: 'stop' | 'restart'; record: MoveRecord; transfer?: Transfer }
   | { type: 'give'; record: MoveRecord; transfer: Transfer; warning?: string | undefined }
   | { type: 'note'; record: MoveRecord; warning?: string | undefined }
+  | { type: 'mark-copied'; record: MoveRecord }
   | { type: 'end' }
   | { type: 'rest' };

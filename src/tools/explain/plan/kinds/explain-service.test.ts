@@ -8,6 +8,8 @@ import type {
   NetworkPolicy,
   Service,
 } from '../../../../core/api/generated/types.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { PLACEHOLDER_FOR_ANNOTATION } from '../../../../core/api/ordinal/move-record.ts';
 import { build, CRASHED, podNamed, textAbout, verdictOn } from '../objects.fixture.ts';
 
 const labels = { app: 'api' };
@@ -69,6 +71,16 @@ describe('a Service', () => {
     expect(textAbout(service(), { deployments })).toContain(
       'deployment/api, whose pods it would match, is scaled to 0',
     );
+  });
+
+  test('of a set that has moved does not advise scaling it up', () => {
+    const spec = { replicas: 0, selector: {}, template: { metadata: { labels } } };
+    const set = { ...build<AnySet>('StatefulSet', 'db', { spec }), apiVersion: 'apps/v1' };
+    const annotations = { [PLACEHOLDER_FOR_ANNOTATION]: 'uid' };
+    const sets = [{ ...set, metadata: { ...set.metadata, annotations } }];
+    const text = textAbout(service(), { sets });
+    expect(text).toContain('a move has taken its members to another cluster');
+    expect(text).not.toContain('scale');
   });
 
   test.each([

@@ -13,6 +13,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import {
@@ -32,6 +33,7 @@ import {
   type DerivedExplanation,
   type Reason,
 } from '../reason.ts';
+import { explainMove } from '../sets/explain-move.ts';
 import { explainDeletion } from './explain-controller.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -111,8 +113,11 @@ function explainNoPod(service: Service, facts: ClusterFacts): Reason {
   );
   const nothing = `its selector ${labelText(selector)} matches no pod`;
   if (maker) {
-    const isAtRest = maker.spec?.replicas === 0;
     const name = `${maker.kind.toLowerCase()}/${nameOf(maker)}`;
+    // A move scales a set to 0, and its members must not start here again.
+    const move = isSet(maker) ? explainMove(maker) : undefined;
+    if (move) return { ...move, message: `${nothing}: for ${name}, ${move.message}` };
+    const isAtRest = maker.spec?.replicas === 0;
     return makeReason('NoPodYet', {
       message: `${nothing}: ${name}, whose pods it would match, ${isAtRest ? 'is scaled to 0' : 'has none'}`,
       opens: isAtRest ? 'scale it up:' : 'find out why:',

@@ -1,0 +1,187 @@
+// Moves all sets of a Helm release together, by driving one mover for each. plan/release-step.ts
+// has the rules that keep their members from running in both clusters at once.
+import { uidOf } from '../../core/api/meta/object.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import type { MoveRecord } from '../../core/api/ordinal/move-record.ts';
+import type { SetName } from '../backup/objects/set-name.ts';
+import { beginRelease, refuseWithoutConsent } from './begin-release.ts';
+import { reversing } from './begin.ts';
+import { lockAll } from './lock.ts';
+import { reversedMove } from './move-messages.ts';
+import type { MoveOptions } from './move-options.ts';
+import { isAvailable, type MoveRequest } from './move-state.ts';
+import { moveLockedSet } from './move.ts';
+import { Mover } from './mover.ts';
+import type { PodOperations } from './pod-operations.ts';
+import { checkOtherWorkloads } from './release-leftovers.ts';
+import { ReleaseParty } from './release-party.ts';
+import {
+  isBegun,
+  isNotBegun,
+  readReleaseState,
+  type Begun,
+  type NotBegun,
+  type ReleaseSet,
+} from './release-state.ts';
+import { MovePoller } from './waiter.ts';
+
+export interface ReleaseMoveOptions extends Omit<MoveOptions, 'operations'> {
+  /** The operations end when `signal` is aborted. */
+  readonly operationsOf: (set: SetName, signal: AbortSignal) => PodOperations;
+}
+
+export interface FinishedRelease {
+  /** Each has arrived, or has no members. */
+  readonly sets: readonly ReleaseSet[];
+  /** Data that may have been lost on the way, a sentence each. */
+  readonly losses: readonly string[];
+}
+
+/**
+ * The `name` of the request is that of the release. Throws OrdinalError or StatusError. After a
+ * failure, all members run in one cluster, provided that the clusters are reachable.
+ */
+export async function moveRelease(
+  request: MoveRequest,
+  options: ReleaseMoveOptions,
+): Promise<FinishedRelease> {
+  // Obvious problems are reported before anything is written.
+  const sets = await readReleaseState(request);
+  for (const one of sets) {
+    if (one.type !== 'arrived' && one.type !== 'empty') continue;
+    options.tell({ type: 'skips', set: one.request.name.name, hasArrived: one.type === 'arrived' });
+  }
+  const names = sets.map((one) => one.request.name);
+  const unlock = await lockAll(request.isBack ? request.to : request.from, names, options);
+  try {
+    return await new ReleaseMover(request, { ...options, isOfRelease: true }).run();
+  } finally {
+    await unlock();
+  }
+}
+
+const homeOf = (one: Begun): AnySet => (one.type === 'deserted' ? one.set : one.sets.home);
+const isFirst = ({ request, record }: Begun) => record.release?.sets[0]?.name === request.name.name;
+const isListed = ({ request }: ReleaseSet, { release }: MoveRecord) =>
+  release?.sets.some(({ name }) => name === request.name.name) === true;
+
+class ReleaseMover {
+  readonly #request: MoveRequest;
+  readonly #options: ReleaseMoveOptions;
+  readonly #waiter: MovePoller;
+  readonly #losses = new Set<string>();
+  /** The UIDs of the sets whose move to the goal this command has driven. */
+  readonly #driven = new Set<string>();
+  readonly #moved = new Set<string>();
+  /** The record of a move in the other direction, which has ended so that ours can begin. */
+  #oppositeMove: MoveRecord | undefined;
+
+  constructor(request: MoveRequest, options: ReleaseMoveOptions) {
+    this.#request = request;
+    this.#options = options;
+    const onLongWait = (what: string) => options.tell({ type: 'waits', what });
+    this.#waiter = new MovePoller({ ...options, onLongWait, onIdle: () => {} });
+  }
+
+  async run(): Promise<FinishedRelease> {
+    for (;;) {
+      const sets = await this.#waiter.persist(() => this.#advance(), this.#options.warn);
+      if (sets) return { sets, losses: [...this.#losses] };
+    }
+  }
+
+  /** Returns the sets when all have arrived. */
+  async #advance(): Promise<ReleaseSet[] | undefined> {
+    const sets = await readReleaseState(this.#request);
+    const begun = sets.filter(isBegun);
+    const waiting = sets.filter(isNotBegun);
+    const reversed = waiting.find(({ set }) => this.#driven.has(uidOf(set)));
+    if (reversed) throw reversedMove(reversed.set);
+    if (begun.some(({ record }) => record.release)) await this.#resume(begun, waiting);
+    else if (begun[0]) await this.#moveAlone(begun[0].request);
+    else if (waiting.length > 0) await this.#begin(waiting);
+    else {
+      const late = sets.find(
+        (one) =>
+          one.type === 'arrived' && this.#moved.has(one.request.name.name) && !isAvailable(one.set),
+      );
+      if (!late) return sets;
+      await this.#waiter.pause(`all members of ${late.request.name.name} are available`);
+    }
+    return undefined;
+  }
+
+  async #begin(sets: readonly NotBegun[], begun?: MoveRecord['release']): Promise<void> {
+    const { operationsOf, signal, warn } = this.#options;
+    const options = reversing(this.#oppositeMove, this.#options);
+    const isAlone = sets.length === 1 && !begun;
+    if (!begun && !isAlone) refuseWithoutConsent(this.#request, sets, options);
+    if (!begun && !options.isReversal)
+      for (const remark of await checkOtherWorkloads(this.#request)) warn(remark);
+    if (isAlone) return await this.#moveAlone(sets[0]!.request);
+    const hasBegun = await beginRelease(this.#request, sets, {
+      ...options,
+      isAtOnce: true,
+      begun,
+      operationsOf: (set) => operationsOf(set, signal),
+    });
+    if (!hasBegun) await this.#waiter.pause('the old sets of the release are gone');
+  }
+
+  async #moveAlone(request: MoveRequest): Promise<void> {
+    const { operationsOf, signal } = this.#options;
+    const operations = operationsOf(request.name, signal);
+    const { losses = [] } = await moveLockedSet(request, { ...this.#options, operations });
+    for (const loss of losses) this.#losses.add(loss);
+  }
+
+  async #resume(begun: readonly Begun[], waiting: readonly NotBegun[]): Promise<void> {
+    const first = begun.find(isFirst);
+    const sharesHome = (one: Begun) =>
+      (one.type === 'deserted' ? 'home' : one.goal) ===
+      (first?.type === 'under-way' ? first.goal : 'home');
+    const strays = begun.filter(
+      (one) => !first || !isListed(one, first.record) || !sharesHome(one),
+    );
+    if (strays.length > 0) return await this.#drive(strays);
+    const { record } = first!;
+    const isSettingOut = first?.type === 'under-way' && first.goal === 'away' && !record.isEnding;
+    const missing = waiting.filter((one) => isListed(one, record));
+    if (isSettingOut && record.atHome > 0 && !record.stopped && missing.length > 0)
+      return await this.#begin(missing, record.release);
+    await this.#drive(begun);
+  }
+
+  /** Resolves when the records of these sets are gone. The first error stops all movers. */
+  async #drive(sets: readonly Begun[]): Promise<void> {
+    const failure = new AbortController();
+    const signal = AbortSignal.any([this.#options.signal, failure.signal]);
+    const requests = sets.map(({ request }) => request);
+    const party = new ReleaseParty(
+      requests.map(({ name }) => name),
+      this.#options.mover,
+    );
+    const movers = requests.map((request) => {
+      const operations = this.#options.operationsOf(request.name, signal);
+      return new Mover(request, { ...this.#options, signal, operations, isAtOnce: true }, party);
+    });
+    try {
+      await Promise.all(
+        movers.map((mover) => mover.drive().catch((error) => failure.abort(error))),
+      );
+      if (failure.signal.aborted) {
+        await Promise.all(movers.map((mover) => mover.giveUp()));
+        throw failure.signal.reason;
+      }
+    } finally {
+      await Promise.all(movers.map((mover) => mover.carrier.close()));
+    }
+    for (const loss of movers.flatMap(({ losses }) => [...losses])) this.#losses.add(loss);
+    this.#oppositeMove = movers.find((mover) => mover.oppositeMove)?.oppositeMove;
+    for (const one of sets) {
+      this.#moved.add(one.request.name.name);
+      if (!this.#oppositeMove) this.#driven.add(uidOf(homeOf(one)));
+    }
+    this.#waiter.reset();
+  }
+}

@@ -1,0 +1,125 @@
+// Moves a Helm release with two sets and other workloads there and back, and runs what is printed.
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test, type TestContext } from 'vitest';
+import { skipWithout } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
+import { runCommand } from '../support/kubectl.ts';
+import { shell } from '../support/manifests.ts';
+import { describeWithPods, ordinalWords, TestServer } from '../support/server.ts';
+
+const storage = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '50Mi' } } };
+const main = shell('trap "exit 0" TERM; while :; do sleep 0.2; done', {
+  envFrom: [{ configMapRef: { name: 'settings' } }],
+  volumeMounts: [{ name: 'data', mountPath: '/data' }],
+});
+
+function workload(kind: string, name: string, spec: object, volumes?: object[]) {
+  const labels = { app: name };
+  const template = { metadata: { labels }, spec: { containers: [main], volumes } };
+  const all = { selector: { matchLabels: labels }, template, ...spec };
+  return { apiVersion: 'apps/v1', kind, metadata: { name }, spec: all };
+}
+
+const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: storage }];
+const job = { template: { spec: { restartPolicy: 'Never', containers: [shell('true')] } } };
+const OBJECTS = [
+  {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'settings' },
+    data: { LIMIT: '{{ .Values.limit }}' },
+  },
+  { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'uploads' }, spec: storage },
+  workload('StatefulSet', 'primary', { replicas: 1, volumeClaimTemplates }),
+  workload('StatefulSet', 'replica', { replicas: 1, volumeClaimTemplates }),
+  workload('Deployment', 'web', { replicas: 'WEB' }, [
+    { name: 'data', persistentVolumeClaim: { claimName: 'uploads' } },
+  ]),
+  {
+    apiVersion: 'batch/v1',
+    kind: 'CronJob',
+    metadata: { name: 'report' },
+    spec: { schedule: '@yearly', jobTemplate: { spec: job } },
+  },
+];
+
+/** Returns a shell that has the chart, and the contexts `old` and `next`. */
+async function prepare(context: TestContext, helm: string) {
+  skipWithout(context, [helm, 'kubectl']);
+  const cwd = mkdtempSync(join(tmpdir(), 'ordinal-release-'));
+  mkdirSync(join(cwd, 'chart/templates'), { recursive: true });
+  const text = OBJECTS.map((object) => JSON.stringify(object)).join('\n---\n');
+  writeFileSync(join(cwd, 'chart/templates/all.yaml'), text.replace('"WEB"', '{{ .Values.web }} '));
+  writeFileSync(join(cwd, 'chart/Chart.yaml'), '{apiVersion: v2, name: shop, version: 1.0.0}');
+  writeFileSync(join(cwd, 'chart/values.yaml'), '{limit: 100, web: 1}');
+  const servers = ['old', 'next'].map((name) => new TestServer('--detach', '--name', name));
+  context.onTestFinished(async () => void (await Promise.all(servers.map((one) => one.dispose()))));
+  await Promise.all(servers.map((server) => server.start()));
+  const files = servers.map(({ ready }, at) => {
+    const file = join(cwd, `kubeconfig-${at}`);
+    writeFileSync(file, readFileSync(ready.kubeconfig));
+    return file;
+  });
+  const env = { ...servers[0]!.environment, KUBECONFIG: files.join(':') };
+  const programs = `helm() { command ${helm} "$@"; }; ordinal() { ${ordinalWords.join(' ')} "$@"; }`;
+  const attempt = (script: string) =>
+    runCommand(['bash', '-eo', 'pipefail', '-c', `${programs}\n${script}`], {
+      cwd,
+      env,
+      timeoutMs: 300_000,
+    });
+  const run = async (script: string) => {
+    const { code, stdout, stderr } = await attempt(script);
+    expect(code, `${script}\n${stdout}${stderr}`).toBe(0);
+    return stdout;
+  };
+  return { attempt, run };
+}
+
+const commandsIn = (text: string) =>
+  (text.match(/^ +(kubectl|helm|\S*ordinal\S*|node) .*$/gm) ?? [])
+    .join('\n')
+    .replaceAll('TARGET', '$PWD/backups');
+
+describeWithPods('ordinal move release/NAME', () => {
+  test.for(['helm', 'helm3'])(
+    'brings the whole application there and back with the printed commands of %s',
+    { timeout: 900_000 },
+    async (helm, context) => {
+      const { attempt, run } = await prepare(context, helm);
+      const inEach = (cluster: string, command: string) =>
+        run(
+          `for one in primary-0 replica-0 deploy/web; do kubectl --context ${cluster} exec $one -- ${command}; done`,
+        );
+      const others = (cluster: string) =>
+        run(
+          `kubectl --context ${cluster} get deploy/web cronjob/report -o jsonpath='{.items[0].spec.replicas} {.items[1].spec.suspend}'`,
+        );
+      const moveAfter = async (refusals: RegExp[], from: string, to: string) => {
+        const move = `ordinal move release/shop --to next --at-once ${to === 'old' ? '--back' : ''}`;
+        for (const refusal of refusals) {
+          const { stderr } = await attempt(move);
+          expect(stderr).toMatch(refusal);
+          await run(commandsIn(stderr));
+        }
+        const [result = ''] = (await run(move)).split('still has the sets');
+        expect(result).toContain(`primary, replica run at ${to}`);
+        await run(`${commandsIn(result)}\nkubectl --context ${to} rollout status deploy/web`);
+        expect([await others(from), await others(to)]).toEqual(['0 true', '1 false']);
+      };
+
+      await run('helm install shop chart --wait --timeout 3m');
+      await inEach('old', 'touch /data/first');
+      await moveAfter([/PVC uploads of deployment\/web/], 'old', 'next');
+      await run('helm upgrade shop chart --kube-context next --set limit=200');
+      await inEach('next', 'mv /data/first /data/second');
+      await moveAfter([/PVC uploads/, /ConfigMap settings differs/], 'next', 'old');
+      expect(await inEach('old', 'sh -c "ls /data | grep -v lost; printenv LIMIT"')).toBe(
+        'second\n200\n'.repeat(3),
+      );
+      await run('helm upgrade shop chart --set limit=300,web=0');
+      expect(await others('old')).toBe('0 false');
+    },
+  );
+});
