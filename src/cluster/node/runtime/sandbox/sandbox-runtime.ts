@@ -136,11 +136,7 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
       return dirs;
     },
     prepareContainer: (pod, container, dir) =>
-      prepare({ ...options, machineMounts }, pod, {
-        ...container,
-        config: withWorkingDir(container.config, options),
-        dir,
-      }),
+      prepare({ ...options, machineMounts }, pod, { ...placed(container, options), dir }),
     // The kernel kills a PID namespace with its first process. In a shared one, the shim kills the
     // rest.
     killContainer: (_container, init) => void sendSignal(init.pid, 'SIGKILL'),
@@ -150,10 +146,7 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
       if (abilities.changes === 'memory') await runner.run(['rm', '-rf', changesInMemory(id)]);
     },
     wasOomKilled: ({ cgroups }) => oomKilled(cgroups),
-    programConfig: ({ container }, argv) => ({
-      ...withWorkingDir(container.config, options),
-      argv,
-    }),
+    programConfig: ({ container }, argv) => ({ ...placed(container, options).config, argv }),
     planExec: (request) => planExec(abilities, request),
     rootPath: ({ pid }) => `/proc/${pid}/root`,
     containerPids: (_container, { pid }) => pidsBeside(pid),
@@ -277,10 +270,16 @@ function prepare(
   };
 }
 
-function withWorkingDir(config: ContainerConfig, { fallbackWorksInPvc }: SandboxRuntimeOptions) {
+/** The container with its working directory. */
+function placed<T extends { readonly config: ContainerConfig }>(
+  container: T,
+  { fallbackWorksInPvc }: SandboxRuntimeOptions,
+): T {
+  const { config } = container;
   const lacksImage = config.layers === undefined && config.image !== HOST_IMAGE;
-  if (!fallbackWorksInPvc || !lacksImage) return config;
-  return { ...config, workingDir: config.workingDir ?? onlyClaimPath(config) };
+  if (!fallbackWorksInPvc || !lacksImage) return container;
+  const workingDir = config.workingDir ?? onlyClaimPath(config);
+  return { ...container, config: { ...config, workingDir } };
 }
 
 function environment(pod: PodRecord, config: ContainerConfig, view: RootView): string[] {
