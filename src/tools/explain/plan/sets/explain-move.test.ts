@@ -22,6 +22,13 @@ test('in the source cluster of a move, why names the stopped member and the comm
   expect(reason?.opens[0]?.commands[0]?.args.at(-1)).toBe('--to=--x');
 });
 
+test('for a set that moves with its Helm release, why resumes the move of the release', () => {
+  const set = { to: 'b', awayUid: 'b', own: { replicas: 3 }, atHome: 3, shared: [] };
+  const release = { name: 'shop', sets: [{ kind: 'StatefulSet', name: 'web' }] };
+  const reason = reasonWith({ [MOVE_ANNOTATION]: JSON.stringify({ format: 2, release, set }) });
+  expect(reason?.opens[0]?.commands[0]?.args).toContain('release/shop');
+});
+
 test.each([
   ['MoveUnderWay', { [PLACEHOLDER_FOR_ANNOTATION]: 'a', [MOVE_OWNER_ANNOTATION]: 'm' }],
   ['Moved', { [PLACEHOLDER_FOR_ANNOTATION]: 'a' }],

@@ -1,5 +1,6 @@
 // Explains a set that `ordinal move` is moving or has moved away. From its spec alone, such a set
 // would look healthy.
+import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import {
@@ -41,6 +42,12 @@ export function explainMove(set: AnySet): Reason | undefined {
   });
 }
 
+/** A set that moves with its Helm release cannot be resumed alone. */
+function subjectOf(set: AnySet, { release }: MoveRecord): string[] {
+  if (!release) return [...objectArguments(set)];
+  return [`release/${release.name}`, '-n', namespaceOf(set), '--at-once'];
+}
+
 function explainSource(set: AnySet, record: MoveRecord): Reason {
   const pods = (ordinals: readonly number[]) =>
     truncatedListText(ordinals.map((ordinal) => podNameOf(set, ordinal)));
@@ -54,7 +61,7 @@ function explainSource(set: AnySet, record: MoveRecord): Reason {
   // option.
   const resume: Command = {
     program: 'ordinal',
-    args: ['move', ...objectArguments(set), `--to=${record.to}`],
+    args: ['move', ...subjectOf(set, record), `--to=${record.to}`],
   };
   return makeReason('MoveUnderWay', {
     message: facts.filter(Boolean).join('; '),
