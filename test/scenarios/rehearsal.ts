@@ -1,4 +1,4 @@
-// A rehearsal beside a live original, whose worker has the namespace in the address of its
+// A rehearsal beside a live original, whose worker has the IP address of its
 // database. The embedded cluster enforces NetworkPolicies, and the real one does not.
 import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
@@ -15,8 +15,9 @@ trap exit TERM; httpd -f -p 8080 & wait`;
 const WORKER = `trap exit TERM
 while :; do timeout 2 wget -qO- "http://$DB:8080/cgi-bin/write?$OWN" || echo failed; sleep 1; done`;
 
-function surroundings(namespace: TestNamespace) {
-  const job = manifestOf(namespace, 'report', { claims: {} }).spec.template;
+/** A Service, an Ingress, and a CronJob with these arguments. */
+export function surroundings(namespace: TestNamespace, ...args: string[]) {
+  const job = manifestOf(namespace, 'report', { claims: {}, container: { args } }).spec.template;
   const template = { spec: { ...job.spec, restartPolicy: 'Never' } };
   const defaultBackend = { service: { name: 'front', port: { number: 8080 } } };
   const { selector } = manifestOf(namespace, 'db', {}).spec;
@@ -50,8 +51,9 @@ export const rehearsalScenario: Scenario = {
   images: ['node'],
   profiles: ['hardened'],
   async run({ cluster, db, namespace, location, otherNamespace }) {
-    const address = `front.${namespace.name}.svc.cluster.local`;
     await namespace.apply(surroundings(namespace));
+    // A DNS name would become the copy's, and so would not try the isolation.
+    const address = await namespace.kubectl('get', 'service/front', '-o=jsonpath={..clusterIP}');
     await db.start(1, { container: { command: ['sh', '-c', server(namespace.name)] } });
     const env = [
       { name: 'DB', value: address },
@@ -69,7 +71,9 @@ export const rehearsalScenario: Scenario = {
     const copy = await otherNamespace();
     const before = db.identities([0]);
     const restore = ['restore', location, subject, `--new-namespace=${copy.name}`, ...TIMEOUT];
-    expect((await cluster.api.tryOrdinal([...restore, '--dry-run'])).stderr).toContain(address);
+    expect((await cluster.api.tryOrdinal([...restore, '--dry-run'])).stdout).toContain(
+      `${namespace.name}.example`,
+    );
     const { code, stdout, stderr } = await counted('the rehearsal', async () => {
       const result = await cluster.api.tryOrdinal([...restore, '--isolated']);
       const failures = async () =>

@@ -146,7 +146,7 @@ function addRestoreOptions(command: Command): void {
     )
     .option(
       '--may-reach-original',
-      "restore even if the result can write to the original's files or connect to it",
+      "restore even if the result can write to the original's files or connect to it, and keep its routes and schedules",
     )
     .option(
       '--allow-data-loss',

@@ -1,6 +1,6 @@
 // Keeps a restore from running Jobs again, and writes the notes that name the affected Jobs. Pure.
 import type { Job } from '../../../core/api/generated/types.ts';
-import { groupKindOf } from '../../../core/api/meta/group-kind.ts';
+import { apiGroupOf, groupKindOf } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
@@ -40,10 +40,13 @@ export function finishedJobNotes(objects: readonly KubernetesObject[]): LeftOutI
   });
 }
 
-/** The command that resumes a Job or a CronJob, for a sentence. */
-export function resumeAdvice(object: KubernetesObject): string {
-  const target = [object.kind.toLowerCase(), nameOf(object), '-n', namespaceOf(object)];
-  return quotedCommand('kubectl', 'patch', ...target, '-p', '{"spec":{"suspend":false}}');
+/** The command that resumes a Job, a CronJob or an operator's schedule, for a sentence. */
+export function resumeAdvice(object: KubernetesObject, field = 'suspend'): string {
+  const [kind, group] = [object.kind.toLowerCase(), apiGroupOf(object)];
+  const target = group === 'batch' ? [kind] : ['--type=merge', `${kind}.${group}`];
+  const patch = JSON.stringify({ spec: { [field]: false } });
+  const place = [nameOf(object), '-n', namespaceOf(object)];
+  return quotedCommand('kubectl', 'patch', ...target, ...place, '-p', patch);
 }
 
 /**

@@ -60,6 +60,8 @@ export interface ObjectToRestore {
   readonly obstacle?: string | undefined;
   /** What the user has to know if the object is created. */
   readonly caveat?: string | undefined;
+  /** Its full names of the original's Services were changed to the copy's. */
+  readonly hasOwnAddresses?: true;
   /** In an isolated copy, how the object would reach the original without the isolation. */
   readonly reach?: readonly string[];
 }

@@ -1,6 +1,6 @@
 // The precautions against objects that would affect the original once a restore has created them.
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -40,6 +40,19 @@ export async function sharedRecords(restore: CheckedRestore): Promise<Concern[]>
   for (const part of restore.created) texts.push(...(await sharedRecordTexts(part, restore)));
   if (texts.length > 0 && !restore.options.mayReachOriginal) throw sharesRecords(texts, restore);
   return texts.map(warning);
+}
+
+/** It names no address, because the text around one may be a password. */
+export async function changedAddresses({ created, exists }: CheckedRestore): Promise<Concern[]> {
+  const all = created.flatMap(({ wanted }) => wanted);
+  const changed = all.filter(({ hasOwnAddresses, skipped }) => hasOwnAddresses && !skipped);
+  const names: string[] = [];
+  for (const { object } of changed)
+    if (!(await exists(object))) names.push(`${object.kind} ${nameOf(object)}`);
+  const { object, original } = changed[0] ?? {};
+  if (names.length === 0 || !object || !original) return [];
+  const message = `the DNS names in namespace ${namespaceOf(original)} become those in ${namespaceOf(object)} in these objects: ${names.join(', ')}. Certificates and the data in volumes keep the old names, and \`helm upgrade\` can bring the original's addresses back`;
+  return [{ message }];
 }
 
 export async function reachOfNewObjects(restore: CheckedRestore): Promise<Concern[]> {

@@ -154,7 +154,10 @@ function addressesIn(object: KubernetesObject, { original, namesIn }: ReachConte
   return [...new Set(hosts)];
 }
 
-function scheduleReach(object: KubernetesObject, { isCopy }: ReachContext): string[] {
+export function scheduleReach(
+  object: KubernetesObject,
+  { isCopy }: Pick<ReachContext, 'isCopy'>,
+): string[] {
   const { suspend, paused } = (object as { spec?: Record<string, unknown> }).spec ?? {};
   if (suspend === true || paused === true) return [];
   if (isCustom(object) && SCHEDULE_KINDS.test(object.kind))
@@ -175,7 +178,7 @@ function scheduleReach(object: KubernetesObject, { isCopy }: ReachContext): stri
   );
 }
 
-function routeReach(object: KubernetesObject): string[] {
+export function routeReach(object: KubernetesObject): string[] {
   const spec = JSON.stringify((object as { spec?: unknown }).spec ?? {});
   const fields = spec.matchAll(/"(?:hosts?|hostnames?|fqdn)":(\[[^\]]*\]|"[^"]*")|Host\((.*?)\)/g);
   const hosts = [...fields].flatMap(([, value, rule]) => (value ?? rule)?.match(/[\w*.-]+/g) ?? []);
