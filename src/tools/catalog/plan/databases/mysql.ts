@@ -29,6 +29,8 @@ const percona = (kind: string, section: string): Operator => ({
   endings: ['-haproxy', '-proxysql', '-router', `-${section}`],
 });
 
+export const GALERA_SETTING = /gcomm:\/\/|GALERA_CLUSTER|wsrep[-_]cluster/i;
+
 export const MYSQL = {
   name: 'MySQL',
   image: /^mysql\d*(-|$)|^percona(-server|-xtradb-cluster)?$/,

@@ -1,4 +1,5 @@
-// Explains members that wait for each other's DNS names, which a pod gets only once it is ready.
+// Explains members that wait for each other: for their DNS names, which a pod gets only once it is
+// ready, or for the one that bootstraps their cluster.
 import type { Pod, Service } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -8,6 +9,7 @@ import { applyCommand, kubectl, patchCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { probeFailure } from '../pods/failed-probe.ts';
 import type { MemberReport, Reason, Step } from '../reason.ts';
+import { explainGaleraWait } from './explain-galera.ts';
 import { failedLookupsOf, notesOnWrongNames } from './failed-lookups.ts';
 
 /**
@@ -29,6 +31,9 @@ export function explainPeerDnsWait(
   }
   const obstacles = obstaclesOf(set, service, pods);
   const waits = members.flatMap((member) => member.waits);
+  const opens = obstacles.map(({ step }) => step);
+  const bootstrap = explainGaleraWait({ set, pods, opens }, facts);
+  if (bootstrap) return { waits: [bootstrap], notes: [] };
   const isWaiting = waits.some(
     ({ reason, byItself }) =>
       (reason === 'ProbeFails' && !byItself) || reason === 'InitContainerRuns',
@@ -44,7 +49,6 @@ export function explainPeerDnsWait(
   const usesNames = (pod: Pod) =>
     names.test(`${JSON.stringify(pod.spec)} ${probeFailure(pod, 'readiness', facts)}`);
   if (!isLogged && !pods.some(usesNames)) return { waits: [], notes: [message] };
-  const opens = obstacles.map(({ step }) => step);
   return { waits: [{ reason: 'PeersUnresolvable', message, opens, byItself: false }], notes: [] };
 }
 
