@@ -14,7 +14,6 @@ import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
 import {
   addressOf,
   containersOf,
-  forbid,
   hasGnuTar,
   play,
   refusalWith,
@@ -151,6 +150,9 @@ describe.skipIf(!hasGnuTar)('a restore in place after an upgrade', () => {
       );
       expect(podUids(app)).toEqual(pods);
       expect(await app.restore(IN_PLACE)).toMatch(
+        refusalWith('higher major version.*`ordinal rollout undo statefulset/db --to-revision=1'),
+      );
+      expect(await app.restore({ ...IN_PLACE, allowDataLoss: true })).toMatch(
         /^ok.* has db:2, but had db:1 .*`ordinal rollout undo statefulset\/db --to-revision=1 -n default`/,
       );
       const from = join(app.location, backupsOf(app)[1]!);
@@ -285,25 +287,5 @@ test.skipIf(!hasGnuTar)('a restore names the last backup after which the members
     await app.backUp();
     const [good, bad] = backupsOf(app);
     expect(await restored()).toMatch(new RegExp(`not ready after the backup ${bad}.* ${good}`));
-  }),
-);
-
-test.skipIf(!hasGnuTar)('a restore in place says that it could not check a rollback', () =>
-  play(async (app) => {
-    const withImage = (image: string) => ({
-      template: { spec: { containers: containersOf(image) } },
-    });
-    await app.start({ kind: 'OrdinalSet' });
-    await app.backUp();
-    const preview = () =>
-      app.run(
-        ({ cluster, work }) =>
-          previewRestore(cluster, { from: app.location, set: 'oset/db', ...IN_PLACE, ...work }),
-        forbid(/controllerrevisions/),
-      );
-    expect(await preview()).toMatch(/^ok(?!.*was not checked)/s);
-    await app.edit(withImage('db:2'));
-    await app.edit({ paused: true, ...withImage('db:1') });
-    expect(await preview()).toMatch(/^ok.*was not checked whether members return/s);
   }),
 );

@@ -159,7 +159,7 @@ const ROWS: readonly Row[] = [
   {
     title: "a new object with the original's address is warned of",
     production: WITH_ADDRESS,
-    options: COPY,
+    options: { newName: 'copy' },
     outcome: reportOf("contains the original's address db.default.svc"),
   },
   {
@@ -200,20 +200,31 @@ const ROWS: readonly Row[] = [
     outcome: reportOf('the backup has 2 members of StatefulSet default/db, but the set now has 1'),
   },
   {
-    title: 'an image that differs from the backup is warned of',
+    title: 'a higher major version does not get the data of the backup',
     afterBackup: (app) => app.edit({ template: { spec: running('db:2').pod } }),
     options: IN_PLACE,
-    outcome: reportOf('StatefulSet default/db has db:2, but had db:1 in the backup'),
+    outcome: refusalWith('StatefulSet default/db has db:2, but had db:1 in the backup'),
   },
   {
-    title: 'members that a rollback has not reached are warned of',
-    production: { kind: 'OrdinalSet' },
-    afterBackup: async (app) => {
-      await app.edit({ template: { spec: running('db:2').pod } });
-      await app.edit({ paused: true, template: { spec: running('db:1').pod } });
+    title: 'a Redis that would ignore the restored dump is not stopped',
+    production: {
+      pod: { containers: [{ ...containersOf('redis:7')[0], args: ['--appendonly', 'yes'] }] },
     },
+    beforeBackup: (app) => app.write('keys', 'dump.rdb'),
     options: IN_PLACE,
-    outcome: reportOf('the rollback of OrdinalSet default/db has not reached db-0'),
+    outcome: refusalWith('would start empty.*CONFIG SET appendonly yes'),
+  },
+  {
+    title: 'a Galera cluster that would not start again is not stopped',
+    production: withTwoMembers(running('bitnami/mariadb-galera:11.4', '/bitnami/mariadb')),
+    options: IN_PLACE,
+    outcome: refusalWith('none in the backup is safe to bootstrap'),
+  },
+  {
+    title: 'the objects whose addresses change are named',
+    production: { pod: { containers: [{ ...containersOf()[0], args: ['queue.default.svc'] }] } },
+    options: COPY,
+    outcome: reportOf('in these objects: StatefulSet db. Certificates'),
   },
   {
     title: 'a PVC that returns without its data source is warned of',

@@ -1,5 +1,11 @@
 // Unsound applications that a copy or a restore would harm.
-import { edited, PASSES, type Twin } from './twin.ts';
+import { edited, PASSES, sentinelSet, type Twin } from './twin.ts';
+
+const galeraOf = (peers: string) =>
+  edited('mariadb-galera-off', {
+    replicas: 2,
+    server: { args: [`--wsrep-cluster-address=gcomm://${peers}`] },
+  });
 
 export const RESTORE_TWINS: Readonly<Record<string, Twin>> = {
   'a replica set of MongoDB': {
@@ -16,5 +22,34 @@ export const RESTORE_TWINS: Readonly<Record<string, Twin>> = {
   'a RabbitMQ whose node has the name of its pod': {
     manifests: edited('rabbit-fixed', { server: { env: [] } }),
     refusals: { snapshot: PASSES, 'new-name': /would start empty/ },
+  },
+  'a Redis whose primary a Sentinel in the backup watches': {
+    manifests: [...edited('redis-fixed-primary', {}), sentinelSet('default')],
+    isWholeNamespace: true,
+    refusals: { snapshot: PASSES, isolated: PASSES, 'new-namespace': /Sentinel in .* watches/ },
+  },
+  'a Galera cluster whose peers have the namespace': {
+    manifests: galeraOf('db-0.db.default.svc,db-1.db.default.svc'),
+    refusals: {
+      snapshot: PASSES,
+      verify: /could join/,
+      'in-place': /none in the backup is safe to bootstrap/,
+      isolated: PASSES,
+      'new-namespace': /could join/,
+    },
+  },
+  'a Galera cluster whose peers have short names': {
+    manifests: galeraOf('db-0.db,db-1.db'),
+    refusals: { snapshot: PASSES, 'new-name': /could join/, 'new-namespace': PASSES },
+  },
+  'a Redis with an append-only file, whose backup has only a dump': {
+    manifests: edited('redis-fixed-primary', {}),
+    writesOnlyDump: true,
+    refusals: { snapshot: PASSES, 'in-place': /would start empty/ },
+  },
+  'a program that has a higher major version than in its backup': {
+    manifests: edited('daily-tag', { server: { image: 'example.com/notes:1.7' } }),
+    upgradedTo: 'example.com/notes:2.0',
+    refusals: { snapshot: PASSES, 'in-place': /higher major version/ },
   },
 };

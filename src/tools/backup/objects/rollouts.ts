@@ -97,7 +97,8 @@ const UNDONE_NOTE =
 const isObserved = ({ metadata, status }: AnySet) =>
   status?.observedGeneration === metadata.generation;
 
-const isUndone = (set: AnySet) =>
+/** The set has given its template up, and its members have returned to the earlier one. */
+export const isUndone = (set: AnySet) =>
   !!set.status?.failedRevision &&
   isObserved(set) &&
   set.status.currentRevision === set.status.updateRevision;

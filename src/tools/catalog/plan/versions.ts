@@ -67,6 +67,27 @@ function seriesOf(versions: VersionRules, from: Version, to: Version): [Version,
 export const isBefore = (version: Version | undefined, limit: string | undefined) =>
   version !== undefined && limit !== undefined && compareVersions(version, parseVersion(limit)) < 0;
 
+/** A longer number is a date or a build, and so is `27.01.05`. */
+const MAJOR_OF_TAG = /^v?(\d{1,2}(?![\da-f]|[.-]0\d[.-]|-\d\d-\d)|\d{3}(?=\.\d))/;
+const YEAR_MIN = 1000;
+
+/**
+ * Whether `image` is a higher major version than `earlier` of the same program. Where the catalog
+ * lists the series of a database, each is a major version, as MySQL's 8.0 and 8.4 are.
+ */
+export function hasHigherMajor(image: string, earlier: string, database?: Database): boolean {
+  const majorOf = (text: string): Version | undefined => {
+    const version = database?.versions && versionOf(text, database);
+    if (!version) return MAJOR_OF_TAG.exec(parseImage(text).tag)?.slice(1).map(Number);
+    const { series, longerBefore = 0 } = database.versions;
+    const hasSeries = series !== undefined || version[0]! < longerBefore;
+    const digits = hasSeries ? digitsOf(database.versions, version) : 1;
+    return version[0]! < YEAR_MIN ? version.slice(0, digits) : undefined;
+  };
+  const [major, before] = [image, earlier].map(majorOf);
+  return !!major && !!before && compareVersions(major, before) > 0;
+}
+
 /** Both versions, with as many numbers as it takes to show the difference. */
 export function versionTexts(versions: VersionRules, from: Version, to: Version): [string, string] {
   const differing = from.findIndex((number, index) => number !== to[index]) + 1;

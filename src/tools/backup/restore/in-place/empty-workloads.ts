@@ -23,7 +23,6 @@ import { STORAGE_ENTRIES } from '../../../../core/volume-guard/plan/storage-entr
 import { lookForAnyFile } from '../../../stops/find-any-file.ts';
 import type { LookResult } from '../../../stops/plan/finding-states.ts';
 import { examineDatabases } from '../../create/databases/examine-databases.ts';
-import type { Visitor } from '../../format/visit-archive.ts';
 import { mountRequestsOf, podsUsing } from '../../objects/claim-users.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { listPods } from '../../objects/list-pods.ts';
@@ -31,6 +30,7 @@ import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { restoredMembers, type RestoredMember, type RestoredVolume } from './restored-members.ts';
+import { findStoredFile } from './stored-files.ts';
 
 /** Directories alone do not compress to this size, so a larger archive need not be read. */
 const EMPTY_ARCHIVE_BYTES_MAX = 2 ** 20;
@@ -91,7 +91,7 @@ export async function warnOfEmptyWorkloads(
     );
 }
 
-const claimsOf = (members: readonly RestoredMember[]) =>
+export const claimsOf = (members: readonly RestoredMember[]) =>
   members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
 
 const liveClaimsOf = ({ volumes }: RestoredMember) => volumes.flatMap(({ live }) => live ?? []);
@@ -104,7 +104,7 @@ function claimsText({ members }: Candidate): string {
 }
 
 /** The running workloads that the restore would stop, and of which the backup has no file. */
-async function emptyInBackup(
+export async function emptyInBackup(
   client: Client,
   { backup, members, missing = [] }: Replacement,
   work: OperationContext,
@@ -170,20 +170,10 @@ async function lacksFiles(
 ): Promise<boolean> {
   const volumes = members.flatMap((member) => member.volumes);
   if (volumes.some((volume) => hasKnownFiles(backup, volume))) return false;
-  const found = new AbortController();
-  const begin: Visitor = ({ type, path }) => {
-    if (type === 'file' && !STORAGE_ENTRIES.includes(path.split('/')[1] ?? '')) found.abort();
-    return undefined;
-  };
-  const visit = { root: 'volume', paths: ['volume'], begin, needsData: false };
-  const untilFound = { ...work, signal: AbortSignal.any([work.signal, found.signal]) };
-  try {
-    for (const { files } of volumes) await backup.reader.visit(files, visit, untilFound);
-  } catch (error) {
-    work.signal.throwIfAborted();
-    if (!found.signal.aborted) throw error;
-  }
-  return !found.signal.aborted;
+  const isData = (path: string) => !STORAGE_ENTRIES.includes(path.split('/')[0] ?? '');
+  for (const { files: volume } of volumes)
+    if ((await findStoredFile({ backup, volume }, isData, work)) !== undefined) return false;
+  return true;
 }
 
 interface Examination {

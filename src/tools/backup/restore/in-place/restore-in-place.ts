@@ -34,6 +34,7 @@ import type { PreparedRestore } from '../prepare-restore.ts';
 import { bindOwnVolumes } from './bind-own-volumes.ts';
 import { resetCoordinationRecords, resetRecordsOfCopy } from './coordination-records.ts';
 import { spareEmptyWorkloads } from './empty-workloads.ts';
+import { finishRollbacks } from './finish-rollbacks.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreDataRecords } from './operated-sets.ts';
@@ -181,6 +182,7 @@ async function planAndReplace(
   const beforeStart = async () => {
     before = await readOperatorManagedObjects(client, objects);
     for (const set of operated) await restoreDataRecords(client, set);
+    await finishRollbacks(client, { backup, decision, members }, work);
     const reset = isForCopy(decision) ? resetRecordsOfCopy : resetCoordinationRecords;
     const names = await reset(client, { sets, stored: backup.objects });
     if (names.length > 0)

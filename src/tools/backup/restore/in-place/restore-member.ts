@@ -15,6 +15,7 @@ import { membersWithMissingClaims } from '../plan/claim-state.ts';
 import type { DecidedRestore } from '../restore-command.ts';
 import { bindOwnVolumes } from './bind-own-volumes.ts';
 import { spareEmptyWorkloads } from './empty-workloads.ts';
+import { finishRollbacks } from './finish-rollbacks.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreClaimRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
@@ -88,7 +89,10 @@ export async function restoreMember(
     work,
   );
   const stored = members.flatMap(({ volumes }) => volumes.map((volume) => volume.stored));
-  const beforeStart = () => restoreClaimRecords(cluster.client, set, stored);
+  const beforeStart = async () => {
+    await restoreClaimRecords(cluster.client, set, stored);
+    await finishRollbacks(cluster.client, { backup, decision, members }, work);
+  };
   const { suspend, ignorePlacement } = options;
   const restored = await replaceData(
     cluster,

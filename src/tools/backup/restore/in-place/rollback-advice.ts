@@ -36,6 +36,8 @@ export interface UpgradedWorkload {
   readonly present: KubernetesObject;
   /** Absent if the workload was added after the backup. */
   readonly stored?: KubernetesObject;
+  /** The set has the backup's images, and `present` has the template that some members keep. */
+  readonly isHeldBack?: true;
 }
 
 /** Sorted, and with those of init containers. */
@@ -58,8 +60,13 @@ export async function rollbackAdvice(
   const releaseOf = ({ present }: UpgradedWorkload) =>
     controllerOf(present) ? undefined : helmReleaseOf(present);
   const steps = new Set<string>();
-  for (const release of new Set(upgraded.map(releaseOf))) {
-    const workloads = upgraded.filter((workload) => releaseOf(workload) === release);
+  for (const { present } of upgraded.filter(({ isHeldBack }) => isHeldBack))
+    steps.add(
+      `let the rollback of ${titleOf(present)} reach the members that have no pod or are below its partition`,
+    );
+  const edited = upgraded.filter(({ isHeldBack }) => !isHeldBack);
+  for (const release of new Set(edited.map(releaseOf))) {
+    const workloads = edited.filter((workload) => releaseOf(workload) === release);
     if (release) steps.add(await helmRollback(client, { release, workloads, backup }));
     else for (const workload of workloads) steps.add(await workloadRollback(client, workload));
   }

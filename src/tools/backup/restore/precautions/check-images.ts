@@ -2,41 +2,86 @@
 // version would damage the restored data again.
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
-import { claimWorkloads, listWorkloads } from '../../objects/claim-workloads.ts';
+import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
-import { setVersionsToRestore } from '../../objects/rollouts.ts';
+import { isUndone, setVersionsToRestore } from '../../objects/rollouts.ts';
 import { CLAIM_SUBJECT } from '../../objects/set-name.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { workloadKeyOf } from '../claims/unmounted-claims.ts';
+import { readOutdatedMembers, type OutdatedMember } from '../in-place/finish-rollbacks.ts';
 import { imagesOf, rollbackAdvice, type UpgradedWorkload } from '../in-place/rollback-advice.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
-import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+import { newerMajorsOf } from './newer-majors.ts';
+import { warning, type CheckedRestore, type Concern, type ReplacedWorkload } from './precaution.ts';
 
 export async function otherImages(restore: CheckedRestore): Promise<Concern[]> {
-  const { cluster, backup, decision } = restore;
-  const { subject } = decision.to;
-  if (decision.extent.of === 'missing' || !subject) return [];
-  // A Job has run with its image, and cannot get another one.
-  const live = (await listWorkloads(cluster.client, subject.namespace)).filter(
-    ({ kind }) => kind !== 'Job',
-  );
+  const { cluster, backup, decision, live, replaced } = restore;
+  if (live.length === 0) return [];
   const upgraded = upgradedWorkloads(restore, live);
-  if (upgraded.length === 0) return [];
-  const differences = abbreviatedList(upgraded.map(differenceOf), '; ');
   // A copy often runs another version on purpose, and an undo returns to data that the user knows.
-  if (isForCopy(decision) || backup.info.previous)
-    return [{ message: `the images stay as they are: ${differences}` }];
-  const advice = await rollbackAdvice(cluster.client, upgraded, backup);
-  return [
-    {
-      ...warning(
-        `${differences}. The restore keeps the present images, so if an upgrade has damaged the data, it can damage the restored data again. In that case, roll back first, and then restore: ${advice}`,
-      ),
-      doubt: 'the application has other images than in the backup',
-    },
-  ];
+  if (isForCopy(decision) || backup.info.previous) {
+    const message = `the images stay as they are: ${differencesOf(upgraded)}`;
+    return upgraded.length > 0 ? [{ message }] : [];
+  }
+  const notes: Concern[] = [];
+  const newer: string[] = [];
+  for (const workload of replaced) {
+    const found = await versionsOf(workload, restore);
+    notes.push(...found.notes);
+    newer.push(...found.newer);
+    if (!upgraded.some(({ present }) => present === workload.object))
+      upgraded.push(...found.others);
+  }
+  if (upgraded.length === 0) return notes;
+  const advice = `roll back first, and then restore: ${await rollbackAdvice(cluster.client, upgraded, backup)}`;
+  const reason = `a higher major version can damage the restored data: ${abbreviatedList([...new Set(newer)], '; ')}`;
+  const concern = {
+    ...warning(
+      `${differencesOf(upgraded)}. The restore keeps the present images, so if an upgrade has damaged the data, it can damage the restored data again. In that case, ${advice}`,
+    ),
+    ...(newer.length > 0
+      ? { loss: { reason, advice } }
+      : { doubt: 'the application has other images than in the backup' }),
+  };
+  return [...notes, concern];
+}
+
+/** What would open the restored data of one workload. Its template need not show all of that. */
+async function versionsOf(workload: ReplacedWorkload, restore: CheckedRestore) {
+  const { object } = workload;
+  const { kept, rolledBack } = await outdatedMembersOf(workload, restore);
+  const message = `the rollback of ${titleOf(object)} has not reached ${abbreviatedList(rolledBack)}, so the restore finishes it`;
+  const all = storedWorkloads(restore);
+  const stored = all.find((other) => workloadKeyOf(other) === workloadKeyOf(object));
+  const versions = [...(isSet(object) && isUndone(object) ? [] : [object]), ...kept];
+  // A newer chart may have renamed the workload.
+  const newer = versions.flatMap((one) => newerMajorsOf(one, workload, stored ? [stored] : all));
+  const others: UpgradedWorkload[] = !stored && newer.length > 0 ? [{ present: object }] : [];
+  const known = stored && imagesOf(stored);
+  const present =
+    known && kept.find((one) => imagesOf(one).some((image) => !known.includes(image)));
+  if (present) others.push({ present, stored, isHeldBack: true });
+  return { notes: rolledBack.length > 0 ? [{ message }] : [], newer, others };
+}
+
+/** `kept` has the set with each other template that a restored member returns with. */
+async function outdatedMembersOf(
+  { object: set, volumes }: ReplacedWorkload,
+  { cluster, backup }: CheckedRestore,
+) {
+  if (!isSet(set)) return { kept: [], rolledBack: [] };
+  const isRestored = ({ ordinal }: OutdatedMember) =>
+    [...volumes.keys()].some((claim) =>
+      [undefined, `${ordinal}`].includes(memberClaimParts(claim, set)?.ordinal),
+    );
+  const members = (await readOutdatedMembers(cluster.client, set, backup)).filter(isRestored);
+  return {
+    kept: members.flatMap(({ version, isRolledBack }) => (isRolledBack ? [] : version)),
+    rolledBack: members.flatMap((one) => (one.isRolledBack ? podNameOf(set, one.ordinal) : [])),
+  };
 }
 
 function upgradedWorkloads(
@@ -57,11 +102,7 @@ function upgradedWorkloads(
 }
 
 /** Also those without a PVC, because a database is usually migrated by its client. */
-export function storedWorkloads({
-  backup,
-  decision,
-  selected,
-}: CheckedRestore): KubernetesObject[] {
+function storedWorkloads({ backup, decision, selected }: CheckedRestore): KubernetesObject[] {
   const { subject } = decision.to;
   const near = backup.objects.filter((object) => namespaceOf(object) === subject?.namespace);
   const objects =
@@ -74,6 +115,9 @@ export function storedWorkloads({
     .filter((object) => podTemplateOf(object))
     .map((object) => (isSet(object) ? setVersionsToRestore(object, near).wanted : object));
 }
+
+const differencesOf = (upgraded: readonly UpgradedWorkload[]) =>
+  abbreviatedList(upgraded.map(differenceOf), '; ');
 
 function differenceOf({ present, stored }: UpgradedWorkload): string {
   const now = imagesOf(present);

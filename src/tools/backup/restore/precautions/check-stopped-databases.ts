@@ -1,8 +1,11 @@
 // A restore in place stops the pods on its PVCs. A database that is outside its PVC is then lost,
 // and neither the backup nor the undo brings it back.
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { findStrayDatabases } from '../../../stops/find-stray-databases.ts';
 import { actionsOn } from '../../../stops/plan/finding-states.ts';
 import { lossOnStop } from '../../../stops/plan/lost-data.ts';
 import { basisText, stopLossesOf } from '../../../stops/plan/stop-losses.ts';
@@ -10,6 +13,12 @@ import { readDataOutside } from '../../../stops/read-databases.ts';
 import { examineStops } from '../../../stops/review-stops.ts';
 import { byNamespace, podsUsing } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
+import { claimsOf, emptyInBackup, spareEmptyWorkloads } from '../in-place/empty-workloads.ts';
+import { planInPlace } from '../in-place/in-place-plan.ts';
+import { planMember } from '../in-place/restore-member.ts';
+import type { RestoredMember } from '../in-place/restored-members.ts';
+import { setOfMember } from '../in-place/set-of-member.ts';
+import { planAfterRollout } from '../in-place/unsafe-stops.ts';
 import { warning, type CheckedRestore, type Concern } from './precaution.ts';
 
 export async function databasesOutsideClaims(restore: CheckedRestore): Promise<Concern[]> {
@@ -29,9 +38,42 @@ export async function databasesOutsideClaims(restore: CheckedRestore): Promise<C
       : await examineStops(restore.cluster, stopped, restore.work);
     concerns.push(...stopLossesOf(found).warnings.map(warning));
     const lost = found.find((finding) => actionsOn(finding).stop === 'ask');
-    if (!lost) continue;
-    const { message, action } = lossOnStop(lost.pod, lost.outside);
-    concerns.push({ loss: { reason: message + basisText(lost), advice: action } });
+    if (lost) {
+      const { message, action } = lossOnStop(lost.pod, lost.outside);
+      concerns.push({ loss: { reason: message + basisText(lost), advice: action } });
+    } else concerns.push(...(await strayDatabases(stopped, restore)));
   }
   return concerns;
+}
+
+/** The databases of any program whose PVCs are empty. */
+async function strayDatabases(pods: readonly Pod[], restore: CheckedRestore): Promise<Concern[]> {
+  const found = await findStrayDatabases(restore.cluster, pods, restore.work);
+  if (found.length === 0) return [];
+  const claims = await claimsToReplace(restore);
+  const lost = found.find(({ pod }) => claimNames(pod).some((claim) => claims.includes(claim)));
+  return lost ? [{ loss: { reason: lost.message, advice: lost.action } }] : [];
+}
+
+/** Without those of the workloads that are left running, because the backup is empty too. */
+async function claimsToReplace(restore: CheckedRestore): Promise<string[]> {
+  const { cluster, backup, decision, isDryRun } = restore;
+  const { extent } = decision;
+  const subject = decision.to.subject!;
+  // The restore itself reports what these steps find.
+  const work = { ...restore.work, warn: () => {} };
+  const plan = await planAfterRollout<{ readonly members: readonly RestoredMember[] }>((own) => {
+    if (extent.of !== 'member') return planInPlace(cluster, { backup, subject, decision }, own);
+    const { ordinal } = extent;
+    return planMember(
+      cluster,
+      { backup, set: setOfMember(backup, subject, ordinal), ordinal },
+      own,
+    );
+  }, work);
+  if (!isDryRun)
+    return claimsOf((await spareEmptyWorkloads(cluster, { ...plan, backup }, work)).members);
+  const spared = await emptyInBackup(cluster.client, { ...plan, backup }, work);
+  const kept = claimsOf(spared.flatMap(({ members }) => members));
+  return claimsOf(plan.members).filter((claim) => !kept.includes(claim));
 }

@@ -1,15 +1,13 @@
 // The precautions about PVCs that keep their names, and about their earlier volumes.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
-import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { droppedDataSources } from './data-sources.ts';
 import { warning, type CheckedRestore, type Concern } from './precaution.ts';
 import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
+import { restoredClaims } from './replaced-workloads.ts';
 
 export async function lostDataSources({ decision, selected, exists }: CheckedRestore) {
   if (decision.purpose === 'create-copy') return [];
@@ -29,7 +27,7 @@ export async function newerReleasedVolumes({
   if (purpose === 'create-copy') return [];
   const concerns: Concern[] = [];
   for (const { backup, wanted } of selected) {
-    const claims = restoredClaims(wanted, extent.of === 'member' ? extent.ordinal : undefined);
+    const claims = restoredClaims(wanted, decision);
     for (const volume of await usableReleasedVolumes(cluster.client, claims, backup.name)) {
       const swapping = `warning: ${swapVolumeAdvice(volume, backup.objects)}`;
       const isMissing = extent.of === 'missing' && !(await exists(volume.claim));
@@ -56,12 +54,4 @@ async function usableReleasedVolumes(
   );
   const usable = (await withoutLostVolumes(client, named)).map(nameOf);
   return released.filter(({ volume }) => usable.includes(volume));
-}
-
-function restoredClaims(wanted: readonly ObjectToRestore[], ordinal: number | undefined) {
-  const isOfMember = (claim: PersistentVolumeClaim) =>
-    wanted.some(({ object }) => memberClaimParts(nameOf(claim), object)?.ordinal === `${ordinal}`);
-  return wanted
-    .flatMap(({ object, volume }) => (volume && isClaim(object) ? object : []))
-    .filter((claim) => ordinal === undefined || isOfMember(claim));
 }

@@ -2,6 +2,7 @@
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
@@ -12,6 +13,12 @@ export interface Selected {
   readonly wanted: readonly ObjectToRestore[];
 }
 
+export interface ReplacedWorkload {
+  readonly object: KubernetesObject;
+  /** By the name of the PVC. */
+  readonly volumes: ReadonlyMap<string, StoredVolumeFiles>;
+}
+
 export interface CheckedRestore extends PreparedRestore {
   readonly cluster: OpenCluster;
   readonly work: OperationContext;
@@ -19,14 +26,18 @@ export interface CheckedRestore extends PreparedRestore {
   readonly selected: readonly Selected[];
   /** The objects that are created unless they exist. A restore in place seldom has any. */
   readonly created: readonly Selected[];
-  /** Those objects are isolated. */
+  /** For a restore in place: the workloads in the target's namespace, as they are now. */
+  readonly live: readonly KubernetesObject[];
+  /** Those of them whose PVCs get the data of the backup. */
+  readonly replaced: readonly ReplacedWorkload[];
+  /** The created objects are isolated. */
   readonly isIsolated: boolean;
   /** Undefined if the user may not find out. */
   readonly exists: (object: KubernetesObject) => Promise<boolean | undefined>;
 }
 
 export interface Concern {
-  /** Is printed at once. */
+  /** Is printed at once, unless the loss refuses the restore. */
   readonly message?: string;
   /** Completes the question "Restore although …?". Without a terminal, the restore continues. */
   readonly doubt?: string | undefined;

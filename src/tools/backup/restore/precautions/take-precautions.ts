@@ -13,17 +13,24 @@ import { isForCopy, selectionOf } from '../plan/decide-restore.ts';
 import type { PreparedRestore } from '../prepare-restore.ts';
 import { reportOwners } from '../report-owners.ts';
 import type { PrecautionOptions } from '../restore-options.ts';
-import { unfinishedRollbacks } from './await-rollback.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
+import { stoppedGalera } from './check-galera.ts';
+import { ignoredDumps } from './check-ignored-dump.ts';
 import { otherImages } from './check-images.ts';
 import { membersOfCopy } from './check-members.ts';
-import { reachOfNewObjects, sharedFiles, sharedRecords } from './check-new-objects.ts';
+import {
+  changedAddresses,
+  reachOfNewObjects,
+  sharedFiles,
+  sharedRecords,
+} from './check-new-objects.ts';
 import { refreshUnderOtherName } from './check-other-name.ts';
 import { copiedDatabases, reachOfRefreshedCopy } from './check-refresh.ts';
 import { replicasOfOriginal } from './check-replicas.ts';
 import { databasesOutsideClaims } from './check-stopped-databases.ts';
 import { lostDataSources, newerReleasedVolumes } from './check-volumes.ts';
 import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
+import { readWorkloads } from './replaced-workloads.ts';
 
 /** In the order in which they report. */
 const PRECAUTIONS: readonly Precaution[] = [
@@ -38,6 +45,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   sharedFiles,
   sharedRecords,
   membersOfCopy,
+  changedAddresses,
   reachOfNewObjects,
   copiedDatabases,
   reachOfRefreshedCopy,
@@ -45,7 +53,8 @@ const PRECAUTIONS: readonly Precaution[] = [
   activeOwners,
   fewerMembers,
   otherImages,
-  unfinishedRollbacks,
+  ignoredDumps,
+  stoppedGalera,
   lostDataSources,
   newerReleasedVolumes,
   databasesOutsideClaims,
@@ -61,9 +70,11 @@ export async function takePrecautions(
   work: OperationContext,
 ): Promise<string[]> {
   const { options } = prepared;
+  const objects = objectsOf(prepared);
   const restore = {
     ...prepared,
-    ...objectsOf(prepared),
+    ...objects,
+    ...(await readWorkloads(cluster.client, { ...prepared, ...objects })),
     cluster,
     work,
     exists: existenceIn(cluster.client),
@@ -71,8 +82,8 @@ export async function takePrecautions(
   const concerns: Concern[] = [];
   for (const precaution of PRECAUTIONS) {
     for (const concern of await precaution(restore)) {
-      if (concern.message) work.warn(concern.message);
       refuseUnconfirmableLoss(concern, options);
+      if (concern.message) work.warn(concern.message);
       concerns.push(concern);
     }
   }
