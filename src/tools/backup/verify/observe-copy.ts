@@ -98,7 +98,7 @@ export async function awaitRecoveries(
     const onOutput = (output: string) => {
       if (isRecovering || !output.includes(STILL_RECOVERING)) return;
       isRecovering = true;
-      work.warn(`waiting, because ${server} is still recovering`);
+      work.warn(`waiting, because ${server} has not started yet, or is still recovering`);
     };
     const { failure, output } = await runIn(cluster, { ...wait, onOutput }, work);
     if (!isRecovering) {

@@ -6,12 +6,15 @@ import { describe, expect, it } from 'vitest';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import { NO_SERVER_FOUND, recoveryWaitsOf, STILL_RECOVERING } from './recovery-wait.ts';
 
+const STARTED = '2026-03-01T00:00:00Z';
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }];
 const podOf = (...containers: Container[]) =>
-  ({ metadata: {}, spec: { containers, volumes } }) as Pod;
+  ({ metadata: {}, spec: { containers, volumes }, status: { startTime: STARTED } }) as Pod;
 const SERVER = { name: 'db', image: 'postgres:17' };
 
-const pidFile = (state: string) => ({ 'postmaster.pid': `1\n/data\n5432\n${state.padEnd(8)}\n` });
+const pidFile = (state: string, afterSeconds = 0) => ({
+  'postmaster.pid': `1\n/data\n${Date.parse(STARTED) / 1000 + afterSeconds}\n5432\n\n*\n 1 2\n${state.padEnd(8)}\n`,
+});
 
 /** What the command prints for a data directory with these files. */
 function outputFor(files: Record<string, string>, { below = '', isNamed = false } = {}): string {
@@ -40,6 +43,10 @@ describe.skipIf(process.platform === 'win32')('the command', () => {
   it.for([
     ['a recovery after a crash', pidFile('starting')],
     ['a recovery from an archive that answers queries', { ...pidFile('ready'), ...RECOVERY }],
+    ['a server that has not replaced the file of the original', pidFile('ready', -1)],
+    ['a standby that has not replaced that file', { ...pidFile('standby', -1), ...STANDBY }],
+    ['a recovery after a crash with hot_standby=off', pidFile('standby')],
+    ['a server that has not written its state yet', pidFile('')],
     ['a standby that is not consistent yet', { ...pidFile('starting'), ...STANDBY }],
   ] as const)('waits for %s', ([, files]) => {
     expect(outputFor(files)).toBe(STILL_RECOVERING);
@@ -48,6 +55,8 @@ describe.skipIf(process.platform === 'win32')('the command', () => {
   it.for([
     ['a server that has recovered', pidFile('ready')],
     ['a standby', { ...pidFile('ready'), ...STANDBY, ...RECOVERY }],
+    ['a standby of version 11', { ...pidFile('standby'), 'recovery.conf': "standby_mode = 'on'" }],
+    ['version 9, which writes no state', { ...pidFile(''), PG_VERSION: '9.6\n' }],
     ['a standby that never accepts connections', { ...pidFile('standby'), ...STANDBY }],
   ] as const)('does not wait for %s', ([, files]) => {
     expect(outputFor(files)).toBe('');
