@@ -2,7 +2,7 @@
 import type { Pod } from '../api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../api/meta/object.ts';
 import { pods } from '../api/resources.ts';
-import { errorMessage, OrdinalError } from '../base/errors.ts';
+import { errorMessage, isDiskFull, OrdinalError } from '../base/errors.ts';
 import { systemRandom } from '../base/random.ts';
 import { withTimeout } from '../base/with-timeout.ts';
 import { ExecFailure, StreamFailure } from '../client/exec-stream.ts';
@@ -43,7 +43,8 @@ export class HelperShell {
       return await this.#run(commandWithScriptId(id, script), { ...streams, signal });
     } catch (cause) {
       signal.throwIfAborted();
-      if (cause instanceof OrdinalError) throw cause;
+      // A full disk is that of this machine, to which the script's output is written.
+      if (cause instanceof OrdinalError || isDiskFull(cause)) throw cause;
       const failure = this.#failure(cause);
       if (!(cause instanceof StreamFailure || cause instanceof ExecFailure)) throw failure;
       throw new BrokenScript(failure.message, async () => {

@@ -26,6 +26,7 @@ import { listPods } from '../objects/list-pods.ts';
 import { isUnexpectedObjectError } from '../objects/stored-objects.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
+import { isFullTarget } from '../storage/full-target.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './snapshots/backup-snapshots.ts';
 import { snapshotClasses } from './snapshots/snapshot-classes.ts';
@@ -210,7 +211,7 @@ const beingRestored = (claim: PersistentVolumeClaim) =>
 const concernsVolume = (error: unknown) =>
   isUnexpectedObjectError(error) ||
   (error instanceof StatusError && error.code !== 401) ||
-  (error instanceof OrdinalError && VOLUME_ERRORS.includes(error.code));
+  (error instanceof OrdinalError && VOLUME_ERRORS.includes(error.code) && !isFullTarget(error));
 
 /**
  * A volume that cannot have snapshots, such as a PersistentVolume written by hand, is read

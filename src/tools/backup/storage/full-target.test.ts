@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { OrdinalError } from '../../../core/base/errors.ts';
 import { explainFullTarget } from './full-target.ts';
 import { S3Refusal } from './s3/s3-client.ts';
 
@@ -11,6 +12,7 @@ it.for([
   [ofSystem('EDQUOT'), 'ORD_BACKUP_FULL'],
   [ofBucket('XMinioStorageFull'), 'ORD_S3'],
   [ofBucket('QuotaExceeded'), 'ORD_S3'],
+  [new OrdinalError('ORD_RESTIC', 'client.PutObject: Bucket quota exceeded'), 'ORD_RESTIC'],
 ] as const)(
   'an out-of-space error names the backup target and how to free space: %s',
   ([error, code]) => {

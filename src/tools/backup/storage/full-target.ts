@@ -7,14 +7,21 @@ import { errorMessage, isDiskFull, OrdinalError } from '../../../core/base/error
  */
 const FULL_BUCKET = /StorageFull|QuotaExceeded|InsufficientStorage/;
 
+/** restic passes on the texts of those errors instead, and the status 507 of its REST server. */
+const FULL_REPOSITORY = /minimum free (drive|disk) threshold|quota ?exceeded|insufficient storage/i;
+
+export function isFullTarget(error: unknown): boolean {
+  if (!(error instanceof OrdinalError)) return isDiskFull(error);
+  if (error.code === 'ORD_RESTIC') return FULL_REPOSITORY.test(error.message);
+  return error.code === 'ORD_S3' && FULL_BUCKET.test((error as { reason?: string }).reason ?? '');
+}
+
 /** Returns the error to report. */
 export function explainFullTarget(error: unknown, target: string): unknown {
-  const isBucket = error instanceof OrdinalError && error.code === 'ORD_S3';
-  const { reason = '' } = (error ?? {}) as { reason?: string };
-  if (isBucket ? !FULL_BUCKET.test(reason) : !isDiskFull(error)) return error;
+  if (!isFullTarget(error)) return error;
   const message = `the backup target ${target} is full, so no backup was stored: ${errorMessage(error)}`;
   const action = `enlarge it, or delete old backups there that \`ordinal backup list ${target}\` does not show as held; a lower --keep does not help, because nothing is deleted or replaced before the new backup is complete`;
-  return new OrdinalError(isBucket ? 'ORD_S3' : 'ORD_BACKUP_FULL', message, {
+  return new OrdinalError(error instanceof OrdinalError ? error.code : 'ORD_BACKUP_FULL', message, {
     action,
     cause: error,
   });
