@@ -17,6 +17,7 @@ import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 import { POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
 import { NAMED_VOLUME_ANNOTATION } from '../plan/own-volume.ts';
 import { ordinalInName } from './set-objects.ts';
+import { withoutAssignedFields } from './stored-objects.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const NAMESPACE_LABEL = 'kubernetes.io/metadata.name';
@@ -210,12 +211,12 @@ function renamedSet(set: AnySet, { rename, claimName }: Names): KubernetesObject
   } as KubernetesObject;
 }
 
-/** Drops the node ports of a copied Service, because the original Service may still use them. */
+/** Drops the node ports and fixed addresses of a copied Service, which the original may use. */
 export function withoutNodePorts(object: KubernetesObject): KubernetesObject {
-  const { spec } = object as Service;
-  if (groupKindOf(object) !== '/Service' || !spec?.ports) return object;
-  const ports = spec.ports.map(({ nodePort: _taken, ...port }) => port);
-  return { ...object, spec: { ...spec, ports } } as KubernetesObject;
+  if (groupKindOf(object) !== '/Service') return object;
+  const service = withoutAssignedFields(object) as Service;
+  const ports = service.spec?.ports?.map(({ nodePort: _taken, ...port }) => port);
+  return ports ? ({ ...service, spec: { ...service.spec, ports } } as KubernetesObject) : service;
 }
 
 /**

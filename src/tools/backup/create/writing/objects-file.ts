@@ -8,6 +8,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { bytesMaxOf, OBJECTS_FILE } from '../../format/backup-format.ts';
 import { piecesOf, type FileContent } from '../../format/content.ts';
 import type { Encryption } from '../../format/encryption.ts';
+import { withFixedAddresses } from '../../objects/fixed-addresses.ts';
 import { countCopiedText, textLengthOf } from '../../objects/large-texts.ts';
 import { withoutClusterFields } from '../../objects/stored-objects.ts';
 import { withNamedVolume } from '../../plan/own-volume.ts';
@@ -21,7 +22,10 @@ const SEPARATOR = '---\n';
 export const loadYamlWriter = () => import('../../../../core/archive/yaml-writer.ts');
 
 const storedForm = (object: KubernetesObject) =>
-  withoutClusterFields(isClaim(object) ? withNamedVolume(object) : object);
+  withFixedAddresses(
+    withoutClusterFields(isClaim(object) ? withNamedVolume(object) : object),
+    object,
+  );
 
 export const areObjectsSmall = (objects: readonly KubernetesObject[]) =>
   objects.reduce((sum, object) => sum + textLengthOf(storedForm(object)), 0) < SMALL_LENGTH_MAX;

@@ -3,6 +3,7 @@
 import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isCustom, databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
+import { hasFixedAddress } from '../../objects/fixed-addresses.ts';
 
 const FIRST = [
   '/Namespace',
@@ -45,6 +46,8 @@ function rankOf(object: KubernetesObject): number {
   const kind = groupKindOf(object);
   const rank = FIRST.indexOf(kind);
   if (rank >= 0) return rank;
+  // Another Service could otherwise be assigned its address.
+  if (hasFixedAddress(object)) return FIRST.length - 1;
   if (kind === '/PersistentVolumeClaim') return FIRST.length + 1;
   // PersistentVolumes come after PVCs, so that a restored PVC cannot bind to an unbound volume from
   // the backup, which may contain data.

@@ -1,19 +1,18 @@
 // Creates the objects of a restore, and keeps going when the cluster rejects one: a later object
 // may remove the cause, as the Deployment of a conversion webhook does.
-import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import { type KubernetesObject, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { isInvalid, StatusError } from '../../../../core/api/meta/status-error.ts';
+import { StatusError } from '../../../../core/api/meta/status-error.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { sleep, monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { withoutRefusedAddress } from '../../objects/fixed-addresses.ts';
 import { withInvalidSetAnnotation } from '../../objects/invalid-sets.ts';
-import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { statusRestoreSteps } from '../operators/status-stages.ts';
-import type { ObjectCreator } from './create-objects.ts';
+import type { ObjectCreator, TwoStepCreation } from './create-objects.ts';
 import { dependsOnMissing } from './object-needs.ts';
 import type { ObjectToRestore } from './restore-selection.ts';
 import { resumeRollout, withoutMembers } from './resume-rollout.ts';
@@ -142,15 +141,18 @@ export class RestoreQueue {
       return await this.#maker.makeOne(object, { first: invalid, finish: async () => {} });
     }
     const stages = statusRestoreSteps(this.#client, object, this.#work);
+    await this.#createWithFreeAddresses(object, stages);
+  }
+
+  /** A Service gets a new address in place of one that is taken or out of range. */
+  async #createWithFreeAddresses(object: KubernetesObject, stages: TwoStepCreation | undefined) {
     await this.#maker.makeOne(object, stages).catch(async (error: unknown) => {
       const { cause } = error as Error;
-      const isOfPort = isInvalid(cause) && errorMessage(cause).includes('nodePort');
-      if (groupKindOf(object) !== '/Service' || !isOfPort) throw error;
-      await this.#maker.makeOne(object, {
-        first: withoutNodePorts(object),
-        finish: async () => {},
-      });
-      this.#work.warn(`${titleOf(object)} has new node ports: ${errorMessage(cause)}`);
+      const refusal = cause instanceof StatusError ? cause.message : '';
+      const other = withoutRefusedAddress(stages?.first ?? object, refusal);
+      if (!other) throw error;
+      await this.#createWithFreeAddresses(object, { first: other.service, finish: async () => {} });
+      this.#work.warn(`${titleOf(object)} has ${other.what}: ${refusal}`);
     });
   }
 }
