@@ -16,9 +16,9 @@ import type { Client } from '../../../../core/client/client.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { ENCRYPTED_SUFFIX, isEncrypted, OBJECTS_FILE } from '../../format/backup-format.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
+import { accountOfToken, titleOf } from '../../objects/stored-objects.ts';
 import { objectCreator } from '../objects/create-objects.ts';
-import { liveObjectReader } from '../objects/live-object.ts';
+import { existenceIn, liveObjectReader } from '../objects/live-object.ts';
 import {
   commandFor,
   isOfCustomKind,
@@ -55,9 +55,29 @@ export async function planObject(
     throw new OrdinalError('ORD_RESTORE', `${titleOf(object)} is not created: ${refusal}`);
   if (namespaceOf(object) !== '') await refuseTerminatingNamespace(client, namespaceOf(object));
   const live = await liveObjectReader(client)(object);
+  if (!live) await refuseTokenWithoutAccount(client, stored, options);
   // A run that was killed has left its mark, and this one completes the object.
   if (!live || live.metadata.annotations?.[RESTORING_ANNOTATION] === backup.name) return { wanted };
   return { wanted, existing: describeExisting(live, stored, options) };
+}
+
+/** Kubernetes deletes such a Secret at once. */
+async function refuseTokenWithoutAccount(
+  client: Client,
+  { backup, object }: StoredObject,
+  options: RestoreOptions,
+): Promise<void> {
+  const name = accountOfToken(object);
+  if (name === undefined) return;
+  const metadata = { namespace: namespaceOf(object), name };
+  const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata };
+  if ((await existenceIn(client)(account)) !== false) return;
+  const message = `${titleOf(object)} is not created, because it is a token of ${titleOf(account)}, which does not exist`;
+  const isStored = backup.objects.some((other) => titleOf(other) === titleOf(account));
+  const action = isStored
+    ? `restore that account first, with ${quoted(commandFor({ backup, options }, account))}`
+    : 'create that account first';
+  throw new OrdinalError('ORD_RESTORE', message, { action });
 }
 
 export async function restoreObject(
