@@ -2,6 +2,7 @@
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { findCustomKind } from '../../core/client/served-kinds.ts';
 import type { BackupOptions, BackupResult } from '../../tools/backup/create/backup-options.ts';
@@ -50,7 +51,7 @@ export async function backupTo(
   const isCustomKind = async (type: string) =>
     !!(await findCustomKind(openCluster(options).client, type));
   await refuseObjectAsTarget({ target: to, set }, isCustomKind);
-  checkScope(set, options);
+  checkScope(to, set, options);
   const cluster = openCluster(options);
   announceChange(`backing up ${set ?? 'the cluster'}`, cluster);
   const work = {
@@ -85,16 +86,20 @@ function noteFullCopy({ bytes, newBytes }: BackupResult): void {
   );
 }
 
-function checkScope(set: string | undefined, { namespace, allNamespaces }: BackupCommandOptions) {
+function checkScope(
+  to: string,
+  set: string | undefined,
+  { namespace, allNamespaces }: BackupCommandOptions,
+) {
   if (set !== undefined && allNamespaces) {
     const message = `--all-namespaces backs up the whole cluster, and cannot be used with ${set}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'remove one of the two' });
   }
-  // `-n` alone does not limit the backup to a namespace, because existing schedules may rely on
-  // getting the whole cluster.
+  // Either meaning would surprise somebody: a leak of Secrets, or a schedule that shrinks.
   if (set === undefined && namespace !== undefined && !allNamespaces) {
-    warn(
-      `-n ${namespace} does not limit this backup, which takes the whole cluster with all its Secrets; add namespace/${namespace} for that namespace only, or --all-namespaces to confirm`,
-    );
+    const message = `-n ${namespace} does not select what is backed up`;
+    const command = (...words: string[]) => quotedCommand('ordinal', 'backup', to, ...words);
+    const action = `for that namespace, run ${command(`namespace/${namespace}`)}; for the whole cluster with all its Secrets, run ${command('--all-namespaces')}`;
+    throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
 }

@@ -37,6 +37,7 @@ export const backupReadOptionsOf = <Options extends SourceOptions>(
   ...options,
   from,
   set,
+  typedNamespace: options.namespace,
   commandFor: sameCommandForBackup(from),
   identityFiles: options.identity,
   timeoutMs: options.timeout,

@@ -44,6 +44,7 @@ export interface BackupArguments {
   readonly operands: readonly string[];
   readonly options: {
     namespace?: string;
+    allNamespaces?: boolean;
     kubeconfig?: string;
     context?: string;
     cronjob?: string;

@@ -56,6 +56,8 @@ export interface OpenBackupOptions extends Partial<OperationContext>, Decryption
   readonly allowFailed?: boolean | undefined;
   /** Take the last backup of the whole cluster, even if that of an application is newer. */
   readonly allNamespaces?: boolean | undefined;
+  /** The value of a typed `-n`. Without a subject, the backup must be of that namespace. */
+  readonly typedNamespace?: string | undefined;
   /** For the error that lists several backups to choose from. */
   readonly commandFor?: CommandForBackup | undefined;
 }
@@ -93,6 +95,7 @@ export async function openBackup(
     const isCluster = source.allNamespaces || (await lastScopeIn(open)) === 'all';
     const narrow = (backups: readonly DescribedBackup[]) => backupsForThisCluster(cluster, backups);
     if (isCluster) {
+      refuseOtherNamespace('all', source);
       const parts = await openClusterBackups(open.place, {
         ...source,
         client: cluster.client,
@@ -126,9 +129,22 @@ export async function openBackup(
       : set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),
     narrow: (backups) => backupsForThisCluster(cluster, backups),
   });
+  refuseOtherNamespace(backupScopeOf(backup.name), source);
   const objects = set ? subjectObjects(backup.objects, set) : backup.objects;
   for (const warning of restoreHookWarnings(objects)) source.warn?.(warning);
   return { backup, set, place: open.place };
+}
+
+/** `-n` alone selects nothing, so the command would act outside the namespace that was typed. */
+function refuseOtherNamespace(scope: string, options: OpenBackupOptions): void {
+  const { set, allNamespaces, typedNamespace: typed } = options;
+  if (typed === undefined || set !== undefined || allNamespaces) return;
+  if (scope !== 'all' && namespaceIn(scope) === typed) return;
+  const content = scope === 'all' ? 'the whole cluster' : `namespace ${namespaceIn(scope)}`;
+  const message = `-n ${typed} does not select a namespace by itself, and the backup is of ${content}`;
+  const whole = scope === 'all' ? 'add --all-namespaces' : 'omit -n';
+  const action = `add namespace/${typed}, or an application such as sts/web; for all that the backup contains, ${whole}`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 
 async function lastScopeIn({ place }: OpenedLocation): Promise<string> {

@@ -78,6 +78,9 @@ function callOf(pod: PodSpec, container: Container, own: string): BackupCall | u
   if (!call || target === undefined) return undefined;
   // `backup list sts/db` can succeed only as a backup into a folder that is named `list`.
   if (call.verb && named !== undefined && !looksLikeObject(named)) return undefined;
+  // The command refuses `-n` without a subject.
+  if (named === undefined && call.options.namespace && !call.options.allNamespaces)
+    return undefined;
   const { namespace = own, kubeconfig, context, before, withoutSnapshots } = call.options;
   const quiesces = before !== undefined || withoutSnapshots === true;
   const isOurs = command.length > 0 || /ordinal/.test(image);
