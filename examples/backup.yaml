@@ -114,7 +114,8 @@ spec:
               image: &image localhost/ordinal:backup # CHANGE: the controller's image
               env: &env
                 - { name: SET, value: sts/web } # CHANGE: sts/NAME or oset/NAME
-              args: [backup, /backups/nightly/, $(SET)]
+              # A partial backup ends the Job here, so this step deletes old backups too.
+              args: [backup, /backups/nightly/, $(SET), --keep=7, --keep-within=48h]
               resources: &resources
                 requests: { cpu: 100m, memory: 256Mi }
                 limits: { cpu: '2', memory: 1Gi }
@@ -134,7 +135,7 @@ spec:
                 - /backups/nightly/
                 - $(SET)
                 - --new-namespace=backup-verify
-                - --keep=7 # old backups are deleted only if the new one passes
+                - --keep=7 # a verified backup is deleted only if the new one passes
                 - --keep-within=48h
                 - --run=true # CHANGE: a command that checks your data; `true` checks only readiness
               resources: *resources

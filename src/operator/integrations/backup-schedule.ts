@@ -84,9 +84,10 @@ function ofApplication(plan: SchedulePlan, set: string): Jobs {
     `--max-age=${maxAge}`,
     ...flags.retention,
   ];
-  if (!scratch) return { backup: { backup: [...backup, ...flags.retention] }, checks: { check } };
-  // Apply retention in the verify step, so that old backups are deleted only after the new one has
-  // passed verification.
+  backup.push(...flags.retention);
+  if (!scratch) return { backup: { backup }, checks: { check } };
+  // A partial backup ends the Job, so both steps apply the retention. Only the second can delete a
+  // verified backup.
   return {
     backup: { backup, verify: [...verify, ...flags.retention] },
     checks: { check: [...check, '--verified'] },

@@ -45,6 +45,26 @@ test('the last verified backup stays', async () => {
   expect(await deleted([...verified, backupOf(19), backupOf(20)])).toEqual([17, 19]);
 });
 
+test('only a verified backup displaces a verified one', async () => {
+  const passed = (day: number) => ({
+    ...backupOf(day),
+    verifications: [{ scope: 'shop.db', time: '' }],
+  });
+  const deletedAfter = async (related: readonly DescribedBackup[]) => {
+    const { name, info } = related.at(-1)!;
+    const location = { related, nowMs: Date.UTC(2026, 11, 22), isIntact: async () => true };
+    const { removable } = await planRemoval(
+      { name, info: info!, here, policy: { keep: 2 } },
+      location,
+    );
+    return removable.map((backup) => dayOf(backup.name));
+  };
+  const earlier = [passed(15), passed(16), ...[17, 18, 19].map((day) => backupOf(day, PARTIAL))];
+  expect(await deletedAfter(earlier)).toEqual([17]);
+  expect(await deletedAfter([...earlier, backupOf(20)])).toEqual([17, 18]);
+  expect(await deletedAfter([...earlier, passed(20)])).toEqual([15, 16, 17, 18]);
+});
+
 test('a backup is kept if it was restored after the newest backup was taken', async () => {
   const replaced = backupOf(21, { previous: { replacedBy: nameOf(18), isKept: false } });
   expect(await deleted([backupOf(18), backupOf(19), backupOf(20), replaced])).toEqual([19]);

@@ -112,6 +112,8 @@ export async function planRemoval(
   }
   for (const [scope, name] of lastVerified(ours))
     keep(name, `it is the last verified one${of(scope)}`);
+  for (const { name } of keptSinceLastPass(ours, policy))
+    keep(name, 'it is verified, and no newer backup has passed in its place');
   for (const [name, members] of lastBackupsWhenReady(ours, own))
     keep(name, `it is the last one after which ${members} were ready`);
   for (const [{ name }, claim] of [ours, series].flatMap((some) => [...lastBackupsWithData(some)]))
@@ -171,6 +173,20 @@ function lastVerified(backups: readonly DescribedBackup[]): Map<string, string |
   const lastOf = (scope: string) =>
     backups.findLast((backup) => isVerified(backupViewForScope(backup, scope)))?.name;
   return new Map([...tried].filter(mayExist).map((scope) => [scope, lastOf(scope)]));
+}
+
+/**
+ * The verified backups of an application that the policy kept when the last one passed. Only another
+ * pass displaces them. A cluster verifies one namespace a day, so it cannot wait for that.
+ */
+function keptSinceLastPass(backups: readonly DescribedBackup[], policy: RetentionPolicy) {
+  const ofApplication = backups.filter(({ name }) => backupScopeOf(name) !== 'all');
+  const views = ofApplication.map((backup) =>
+    backupViewForScope(backup, backupScopeOf(backup.name)),
+  );
+  const then = views.slice(0, views.findLastIndex(isVerified) + 1);
+  const expired = new Set(expiredBackups(then, policy));
+  return then.filter((backup) => isVerified(backup) && !expired.has(backup));
 }
 
 function remarksOnUnknown(expired: readonly DescribedBackup[], here: ClusterIdentity): string[] {
