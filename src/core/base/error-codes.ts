@@ -394,7 +394,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_BACKUP_KEY: {
       cause:
-        'An age key is invalid or unreadable, or the backup is encrypted and no matching private key was specified.',
+        'An age key is invalid or unreadable, the backup is encrypted and no matching private key was specified, or data would be stored in clear text beside encrypted backups.',
       remedy:
         'Pass public keys with `--recipient` to back up, and the private key file with `--identity` to restore.',
     },

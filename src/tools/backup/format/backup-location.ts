@@ -48,12 +48,10 @@ export interface BackupDraft {
   /** Takes back a file, so that its name can be used again. */
   discard(file: string): Promise<void>;
   /**
-   * Preserves an existing backup that the new one would overwrite. Only a single-file location
-   * overwrites its backup.
+   * Writes SHA256SUMS and makes the backup durable. A single-file location then deletes the backup
+   * `replaced`, and keeps any other beside the file. All other locations keep every backup.
    */
-  preserve?(backup: string): Promise<void>;
-  /** Writes SHA256SUMS and makes the backup durable. */
-  finish(sums: Buffer): Promise<void>;
+  finish(sums: Buffer, replaced?: string): Promise<void>;
   /** Like `finish`, but overwrites no backup. Only a single-file location needs it. */
   finishBeside?(sums: Buffer): Promise<void>;
   /** Removes what was written. */

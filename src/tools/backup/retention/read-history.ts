@@ -4,9 +4,17 @@ import {
   readDescription,
   type DescribedBackup,
 } from '../format/backup-description.ts';
-import { backupScopeOf, ignoreDamaged, volumeFilesOf } from '../format/backup-format.ts';
+import {
+  backupScopeOf,
+  ignoreDamaged,
+  namespaceIn,
+  volumeFilesOf,
+} from '../format/backup-format.ts';
 import type { BackupLocation } from '../format/backup-location.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
+
+export const areRelatedScopes = (one: string, other: string) =>
+  one === 'all' || other === 'all' || namespaceIn(one) === namespaceIn(other);
 
 /** The backups that may have volumes in common with one of `scope`, the oldest first. */
 export async function describeRelatedBackups(
@@ -14,12 +22,9 @@ export async function describeRelatedBackups(
   scope: string,
   names: readonly string[],
 ): Promise<DescribedBackup[]> {
-  const namespaceOf = (backupName: string) => backupName.split('.')[0];
-  const isRelated = (other: string) =>
-    scope === 'all' || other === 'all' || namespaceOf(other) === namespaceOf(scope);
   return await describeBackups(
     place,
-    names.filter((name) => isRelated(backupScopeOf(name))),
+    names.filter((name) => areRelatedScopes(backupScopeOf(name), scope)),
   );
 }
 

@@ -1,6 +1,6 @@
-// A backup file holds one backup, which the next backup replaces. If retention must keep the old
-// backup because of a break in the data's history, it is moved to a file beside the original,
-// `web.tar.NAME.tar`, and still belongs to the location. So does a backup that was cut short.
+// A backup file holds one backup, which the next backup of the same application replaces. Any other
+// backup is moved to a file beside the original, `web.tar.NAME.tar`, and still belongs to the
+// location. So does a backup that was cut short.
 import { constants, copyFile, link, readdir, rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { exists } from '../../../core/base/path-exists.ts';
@@ -19,7 +19,7 @@ export function fileLocationWithHolds(path: string, nowMs: () => number): Backup
   const placeOf = async (backup: string) =>
     (await exists(pathOf(backup))) ? heldLocation(backup) : main;
   const preserve = async (backup: string, warn?: (message: string) => void) => {
-    if (!(await main.list()).includes(backup) || (await exists(pathOf(backup)))) return;
+    if (await exists(pathOf(backup))) return;
     await link(path, pathOf(backup)).catch(async () => {
       // The file system has no hard links.
       await copyFile(path, `${pathOf(backup)}.part`, constants.COPYFILE_FICLONE);
@@ -49,7 +49,12 @@ export function fileLocationWithHolds(path: string, nowMs: () => number): Backup
       const draft = await main.create(backup, warn);
       return {
         ...draft,
-        preserve: (held) => preserve(held, warn),
+        async finish(sums, replaced) {
+          for (const old of await main.list()) if (old !== replaced) await preserve(old, warn);
+          await draft.finish(sums);
+          if (replaced && (await exists(pathOf(replaced))))
+            await heldLocation(replaced).remove(replaced);
+        },
         async reuse(file, from) {
           const content = await readIntact(await placeOf(from.backup), from);
           if (content) await draft.write(file, content);

@@ -255,8 +255,59 @@ it('a wrong or missing key is a clear error, and listing needs none', async () =
   await expect(read()).rejects.toMatchObject({ code: 'ORD_BACKUP_KEY', action });
   await expect(read(wrong)).rejects.toThrow('can decrypt the backup');
   expect(await listBackups(place())).toMatchObject([{ info: { format: 3 } }]);
+});
+
+it('clear text is refused after an encrypted backup of the same subject and cluster', async () => {
+  const { recipients } = await newKey('key');
+  const web = {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { namespace: 'shop', name: 'web' },
+  };
   await backUp();
-  expect(warnings).toEqual([expect.stringContaining('this backup is not encrypted')]);
+  await backUp({ set: undefined, objects: [web], recipients });
+  for (const set of ['shop/web', 'shop/namespace.shop', undefined]) {
+    await expect(backUp({ set })).rejects.toMatchObject({
+      message: expect.stringContaining(recipients[0]!),
+      action: expect.stringContaining('a new location'),
+    });
+  }
+  await backUp({ set: 'wiki/web' });
+  await backUp({ cluster: clusterOf('there') });
+  await expect(backUp()).rejects.toThrow('in clear text');
+});
+
+describe('a backup file', () => {
+  const open = async () => (await openLocation(join(root, 'nas.example.com'), {})).place;
+  const toFile = async (options?: Options) => (await backUp({ ...options, to: await open() })).name;
+  const left = async () => await (await open()).list();
+
+  it('keeps only the newest backup of each application and cluster', async () => {
+    const night = async () => [
+      await toFile(),
+      await toFile({ set: 'shop/users' }),
+      await toFile({ cluster: clusterOf('there') }),
+    ];
+    await night();
+    const last = await night();
+    expect(await left()).toEqual(last);
+    expect(readdirSync(root).filter((file) => file.startsWith('nas'))).toHaveLength(3);
+  });
+
+  it('keeps the last complete backup beside a partial one', async () => {
+    const [, complete] = [await toFile(), await toFile()];
+    await toFile({ isPartial: true });
+    const partial = await toFile({ isPartial: true });
+    expect(await left()).toEqual([complete, partial]);
+  });
+
+  it('keeps what --keep keeps, also after a backup without it', async () => {
+    const names = [];
+    for (let night = 0; night < 4; night++) names.push(await toFile({ keep: 3 }));
+    expect(await left()).toEqual(names.slice(1));
+    const byHand = await toFile();
+    expect(await left()).toEqual([...names.slice(1, 3), byHand]);
+  });
 });
 
 it('objects that are too large to encode at once are read back unchanged, with and without encryption', async () => {

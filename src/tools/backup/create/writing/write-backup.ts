@@ -24,7 +24,6 @@ import {
   formatSums,
   ignoreDamaged,
   INFO_FILE,
-  isEncrypted,
   NAMESPACE_FILE,
   nextBackupName,
   OBJECTS_FILE,
@@ -49,15 +48,16 @@ import {
 } from '../../format/encryption.ts';
 import { fieldOwners } from '../../format/field-owners.ts';
 import { futureWarnings } from '../../format/future-backups.ts';
-import { isCutShort, isPartial } from '../../format/partial.ts';
+import { isCutShort } from '../../format/partial.ts';
 import type { WriteTotals } from '../../format/volume-data.ts';
 import type { PreviousBackup } from '../../format/volume-index.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
 import type { NamespaceFacts } from '../../objects/namespace-facts.ts';
-import { lastBackupsWhenReady } from '../../retention/last-ready.ts';
 import { describeRelatedBackups } from '../../retention/read-history.ts';
 import { removeExpiredBackups } from '../../retention/remove-old.ts';
+import { replacedBackup } from '../../retention/replaced-backup.ts';
 import type { RetentionPolicy } from '../../retention/retention.ts';
+import { refuseClearText } from './clear-text.ts';
 import { DeferredTasks } from './deferred-tasks.ts';
 import { loadYamlWriter, objectsFile, withEncryptedContent } from './objects-file.ts';
 import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
@@ -79,8 +79,6 @@ export interface BackupContent {
     | 'unready'
   >;
   readonly namespace?: NamespaceFacts | undefined;
-  /** A database was seen to be on none of its PVCs. */
-  readonly lacksDatabase?: boolean;
 }
 
 export interface NewBackup extends EncryptionOptions, RetentionPolicy {
@@ -111,9 +109,7 @@ export async function writeBackup(
   const scope = backupScopeOf(name);
   const older = names.filter((other) => other < name && backupScopeOf(other) === scope);
   const earlier = await findEarlier(place, older, here);
-  if (earlier && isEncrypted(earlier.info) && !encryption) {
-    work.warn(`this backup is not encrypted, although ${earlier.backup} is; use --recipient`);
-  }
+  if (!encryption) await refuseClearText(place, { scope, names, here });
   work.signal.throwIfAborted();
   const draft = await place.create(name, work.warn);
   const written = { bytes: 0, newBytes: 0 };
@@ -146,8 +142,9 @@ export async function writeBackup(
     if (!info.previous) info = await withHistory(place, history);
     await writeObjects(output, info, content);
     work.signal.throwIfAborted();
-    const series = related.filter((other) => older.includes(other.name));
-    await finish(output, info, { ...content, series });
+    const sums = withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums)));
+    if (isCutShort(info) && draft.finishBeside) await draft.finishBeside(sums);
+    else await draft.finish(sums, replacedBackup({ name, info, here, policy: wanted }, related));
   } catch (error) {
     // The first error is the one to report.
     await draft.abandon().catch((cause: unknown) => {
@@ -161,23 +158,6 @@ export async function writeBackup(
   warnOfHistoryBreaks({ name, info, earlier: related }, work);
   await removeExpiredBackups(place, { name, info, here, policy: wanted, source }, work);
   return { name, bytes: written.bytes, newBytes: Math.min(written.newBytes, written.bytes) };
-}
-
-/** In a file, the new backup replaces the old one, unless that would lose data. */
-async function finish(
-  output: Pick<PartWriterOptions, 'draft' | 'sums'> & {
-    readonly earlier: EarlierBackup | undefined;
-  },
-  info: BackupInfo,
-  { lacksDatabase, series }: BackupContent & { readonly series: readonly DescribedBackup[] },
-): Promise<void> {
-  const { draft, earlier } = output;
-  const sums = withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums)));
-  if (isCutShort(info) && draft.finishBeside) return await draft.finishBeside(sums);
-  for (const { before } of info.breaks ?? []) await draft.preserve?.(before);
-  if (lacksDatabase && earlier && !isPartial(earlier.info)) await draft.preserve?.(earlier.backup);
-  for (const [name] of lastBackupsWhenReady(series, info)) await draft.preserve?.(name);
-  await draft.finish(sums);
 }
 
 async function encryptionFor(place: BackupLocation, options: EncryptionOptions) {

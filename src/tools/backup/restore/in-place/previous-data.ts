@@ -12,6 +12,7 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { backupObjects } from '../../create/objects/backup-objects.ts';
+import { lastBackupIfEncrypted } from '../../create/writing/clear-text.ts';
 import type { BackupOutput } from '../../create/writing/part-writer.ts';
 import { writeBackup } from '../../create/writing/write-backup.ts';
 import { describeBackups, isReplacedDataOfCopy } from '../../format/backup-description.ts';
@@ -69,6 +70,12 @@ export async function previousData(
   // `find` runs after the attempt, which may have succeeded although its signal was aborted.
   const { signal } = operationContextOf(options);
   const { place } = await openLocation(target, options.environment ?? {}, { ...work, signal });
+  if (!place.engine && !backup.info.recipients && !members.every(({ unfinished }) => unfinished)) {
+    // The replaced data of a backup file goes into a folder beside it.
+    const isBeside = options.previousTo === undefined && !isRemote(target);
+    const beside = isBeside ? (await openLocation(options.from, {})).place : place;
+    await refuseClearText(cluster, { place: beside, subject });
+  }
   let saved: string | undefined;
   return {
     record,
@@ -121,6 +128,22 @@ export async function previousData(
       await removeBackups(place, { backups: expiredDataOfCopy(earlier, systemClock.now()) }, work);
     },
   };
+}
+
+/** The replaced data is encrypted like the restored backup, which may be from before the keys. */
+async function refuseClearText(
+  { client }: OpenCluster,
+  { place, subject }: { place: BackupLocation; subject: SetName },
+): Promise<void> {
+  const last = await lastBackupIfEncrypted(place, {
+    scope: scopeName(setKeyOf(subject)),
+    names: await place.list(),
+    here: await readClusterIdentity(client, subject.namespace),
+  });
+  if (!last) return;
+  const message = `the restored backup is not encrypted, so the present data and Secrets would be stored in clear text beside the encrypted backup ${last.name}`;
+  const action = 'name another location for them with --previous-to';
+  throw new OrdinalError('ORD_BACKUP_KEY', message, { action });
 }
 
 /**
