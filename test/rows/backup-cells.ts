@@ -15,7 +15,7 @@ import {
   type Cell,
 } from './verdicts.ts';
 
-const BY_STOP = '--without-snapshots';
+export const BY_STOP = '--without-snapshots';
 
 export interface Backup extends Outcome {
   readonly folder: string;
@@ -32,18 +32,18 @@ export async function backUp(set: StockSet, ...options: readonly string[]): Prom
   return { ...outcome, folder, mark };
 }
 
-const PARTIAL_EXIT_CODE = 3;
+export const PARTIAL_EXIT_CODE = 3;
 
-/** A backup is partial if it lacks a known database that always writes files. */
+/** A backup is partial if it lacks a known database. */
 function expectStored(set: StockSet, backup: Outcome): void {
-  const { savesLate, isUnknown } = set.row.database;
-  const isComplete = set.isSound || savesLate || isUnknown;
+  // Redis is asked only if it mounts a PVC, and has no files that could be missed before it saves.
+  const { database, mountPath } = set.row;
+  const isComplete = set.isSound || database.isUnknown || (database.savesLate && !mountPath);
   expect(backup.exitCode, 'the exit code').toBe(isComplete ? 0 : PARTIAL_EXIT_CODE);
 }
 
-/** The cheapest backup that has the rows of a sound set. */
 async function wholeBackup(set: StockSet): Promise<Backup> {
-  const backup = await backUp(set, ...(set.row.database.savesLate ? [BY_STOP] : []));
+  const backup = await backUp(set);
   expectStored(set, backup);
   return backup;
 }
@@ -77,11 +77,6 @@ const backupCell =
       expectNotStored(set, backup);
       expect(rows, 'the restored rows that the backup is said to lack').toBe(0);
       return `says that the data is missing, and exits with ${backup.exitCode}`;
-    }
-    if (set.row.database.savesLate && !options.includes(BY_STOP)) {
-      expect(backup.text, `the warning, with ${rows} rows restored`).toContain('appendonly');
-      expect(backup.text).not.toContain(NOT_STORED);
-      return `warns of unsaved keys, and restores ${rows} of ${ROWS}`;
     }
     expectQuietSuccess(backup);
     expect(rows, 'the restored rows').toBe(ROWS);

@@ -1,74 +1,107 @@
-// The columns of the backup guide's advice on Redis. The hooks are taken from the guide's text.
-import { readFileSync } from 'node:fs';
+// The columns for a Redis that has its newest keys only in memory.
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'vitest';
-import { parse } from 'yaml';
-import { at } from '../support/source-files.ts';
-import { backUp, restoredRows } from './backup-cells.ts';
+import { TIMEOUT } from '../scenarios/backups.ts';
+import { backUp, BY_STOP, PARTIAL_EXIT_CODE, restoredRows } from './backup-cells.ts';
 import { MEMBER, ROWS } from './stock-databases.ts';
-import type { Edit, StockSet } from './stock-set.ts';
-import { expectQuietSuccess, type Cell } from './verdicts.ts';
+import { newWord, type Edit, type StockSet } from './stock-set.ts';
+import { expectQuietSuccess, untouched, type Cell } from './verdicts.ts';
 
-const PASSWORD = 'for-tests';
-
-function fromGuide(pattern: RegExp): string {
-  const guide = readFileSync(at('docs/guides/backup.md'), 'utf8');
-  const found = pattern.exec(guide.slice(guide.indexOf('### Redis')))?.[1];
-  if (found === undefined) throw new Error(`the guide's section on Redis lacks ${pattern}`);
-  return found;
-}
-
-const hookOption = () => ['--before', fromGuide(/--before '([^']+)'/)];
-
-function hookAnnotations(): Edit {
-  const { metadata } = parse(fromGuide(/```yaml\n([^`]+)```/)) as { metadata: Edit };
-  return metadata;
-}
+/** The test's own client reads it from there, and the backup does not know that name. */
+const env = { CLIENT_SECRET: 'for tests' };
+const shell = (script: string) => ({ command: ['sh', '-c', script], env });
 
 async function expectRestored(set: StockSet, ...options: string[]): Promise<string> {
   const backup = await backUp(set, ...options);
   expectQuietSuccess(backup);
+  expect(backup.text).not.toContain(env.CLIENT_SECRET);
   expect(await restoredRows(set, backup), 'the restored rows').toBe(ROWS);
   return 'restores the rows';
 }
 
-/** Runs a backup between two shell commands, of which the first keeps Redis from saving. */
-async function failedBackup(
-  set: StockSet,
-  { cause, repair }: { cause: string; repair: string },
-  ...options: string[]
-): Promise<string> {
-  const { directory } = set.stage;
-  await set.write();
-  await set.namespace.shell(MEMBER, cause);
-  const { succeeded, text } = await set.ordinal('backup', directory, set.word, ...options);
-  await set.namespace.shell(MEMBER, repair);
-  expect(succeeded, 'the backup succeeds').toBe(false);
-  expect(text).toContain('ORD_BACKUP_HOOK');
-  return text;
-}
-
-const NO_CREDENTIALS = {
-  cause: `redis-cli -e config set requirepass ${PASSWORD}`,
-  repair: `REDISCLI_AUTH=${PASSWORD} redis-cli -e config set requirepass ''`,
-};
-const CANNOT_SAVE = { cause: 'chmod u-w /data', repair: 'chmod u+w /data; redis-cli -e save' };
-
-const hookCell =
-  (edit: () => Edit, options: () => string[]): Cell =>
+const restoredWith =
+  (edit: Edit, ...options: string[]): Cell =>
   async (set) => {
-    await set.apply(edit());
-    await expectRestored(set, ...options());
-    expect(await failedBackup(set, NO_CREDENTIALS, ...options())).toContain('NOAUTH');
-    await failedBackup(set, CANNOT_SAVE, ...options());
-    return 'restores the rows, and fails without credentials or if Redis cannot save';
+    await set.apply(edit);
+    return await expectRestored(set, ...options).finally(() => set.apply());
   };
 
+/** Requires a partial backup that has not stopped the server, and returns what it has printed. */
+async function partialBackup(set: StockSet): Promise<string> {
+  const backup = await untouched(set, await set.write(), () => backUp(set, BY_STOP));
+  expect(backup.exitCode, 'the exit code').toBe(PARTIAL_EXIT_CODE);
+  expect(backup.text).toContain('ordinal.dev/exclude-from-backup');
+  return backup.text;
+}
+
+/**
+ * Adds a key at a time over one connection until the server is gone. The client is in the server's
+ * container, because a pod that is being deleted gets no new connections through its Service.
+ */
+function keepWriting(set: StockSet, key: string): Promise<number> {
+  const loop = `redis-cli -e -r -1 -i 0.02 incr ${key} 2>&1 || true`;
+  const { cluster, name } = set.namespace;
+  const command = ['exec', MEMBER, '-n', name, '--', 'sh', '-c', `stdbuf -oL ${loop}`];
+  return cluster.api
+    .tryOrdinal(command)
+    .then(({ stdout }) => Math.max(0, ...(stdout.match(/^\d+$/gm) ?? []).map(Number)));
+}
+
+const counter = async (set: StockSet, key: string) =>
+  Number(await set.namespace.shell(MEMBER, `redis-cli -e get ${key}`));
+
 export const REDIS_CELLS: Readonly<Record<string, Cell>> = {
-  'hook-option': hookCell(() => ({}), hookOption),
-  'hook-annotation': hookCell(hookAnnotations, () => []),
-  async 'hook-password'(set) {
-    await set.apply({ args: ['--requirepass', PASSWORD], env: { REDISCLI_AUTH: PASSWORD } });
-    return await expectRestored(set, ...hookOption());
+  'password-argument': restoredWith({ args: ['--requirepass', '$(CLIENT_SECRET)'], env }),
+  'password-script': restoredWith(shell('exec redis-server --requirepass "$CLIENT_SECRET"')),
+  'password-file': restoredWith(
+    shell(
+      `printenv CLIENT_SECRET | sed 's/.*/requirepass "&"/' >/tmp/a.conf; exec redis-server /tmp/a.conf`,
+    ),
+  ),
+  'disabled-config': restoredWith({ args: ['--rename-command', 'CONFIG', ''] }),
+  'unrelated-hook': restoredWith({}, '--before', 'true'),
+  async 'swallowed-signal'(set) {
+    await set.apply({ command: ['sh', '-c', 'redis-server; sleep 1'], graceSeconds: 12 });
+    const key = newWord();
+    const writing = keepWriting(set, key);
+    await set.namespace.until('the client writes', async () => (await counter(set, key)) > 0);
+    await expectRestored(set, BY_STOP);
+    const acknowledged = await writing;
+    expect(acknowledged, 'the acknowledged writes').toBeGreaterThan(0);
+    expect(await counter(set, key), 'the writes in production').toBeGreaterThanOrEqual(
+      acknowledged,
+    );
+    await set.apply();
+    return `restores the rows, and keeps all ${acknowledged} acknowledged writes`;
+  },
+  async 'full-volume'(set) {
+    const fill = `head -c 8000000 /dev/urandom | redis-cli -e -x set large
+      free=$(df -Pk /data | sed -n '$s/.* \\([0-9]*\\) *[0-9]*%.*/\\1/p')
+      fallocate -l $((free - 4000))KiB /data/filler`;
+    await set.namespace.shell(MEMBER, `set -e; ${fill}`);
+    // `backUp` writes and counts rows, which a server refuses after a failed save.
+    expect(await partialBackup(set)).toContain('Expand the PVC, or free space on it');
+    await set.namespace.shell(MEMBER, 'rm /data/filler');
+    await expectRestored(set);
+    await set.namespace.shell(MEMBER, 'redis-cli -e del large');
+    return 'is partial, leaves the server writable, and restores the rows once there is room';
+  },
+  async 'unknown-password'(set) {
+    const hook = 'REDISCLI_AUTH=lost redis-cli -e save';
+    const mark = await set.write();
+    await set.namespace.shell(MEMBER, 'redis-cli -e config set requirepass lost');
+    const pod = await set.podUid();
+    const folder = mkdtempSync(join(set.stage.directory, 'backups-'));
+    const backup = (...options: string[]) =>
+      set.ordinal('backup', folder, set.word, ...options, ...TIMEOUT);
+    const [without, withHook] = [await backup(BY_STOP), await backup('--before', hook)];
+    await set.namespace.shell(MEMBER, "REDISCLI_AUTH=lost redis-cli config set requirepass ''");
+    expect([without.exitCode, await set.podUid()]).toEqual([PARTIAL_EXIT_CODE, pod]);
+    expect(without.text).toContain('--before');
+    expectQuietSuccess(withHook);
+    expect(await restoredRows(set, { ...withHook, folder, mark }), 'the restored rows').toBe(ROWS);
+    return 'is partial, and restores the rows with the advised hook';
   },
   async appendonly(set) {
     const earlier = await set.write();

@@ -85,6 +85,8 @@ const mariadb: StockDatabase = {
   ...withSql(`mariadb -uroot -p${PASSWORD} -Nse`, 'create database if not exists shop', 'use shop'),
 };
 
+const REDIS_CLI = 'env ${CLIENT_SECRET:+"REDISCLI_AUTH=$CLIENT_SECRET"} redis-cli -e';
+
 const redis: StockDatabase = {
   name: 'redis',
   testImage: 'stock-redis',
@@ -95,8 +97,8 @@ const redis: StockDatabase = {
   wrongPath: '/var/lib/redis',
   savesLate: true,
   ...withClient(
-    (mark) => `redis-cli -e sadd ${mark} ${IDS.join(' ')}`,
-    (mark) => `redis-cli -e scard ${mark}`,
+    (mark) => `${REDIS_CLI} sadd ${mark} ${IDS.join(' ')}`,
+    (mark) => `${REDIS_CLI} scard ${mark}`,
   ),
 };
 

@@ -33,7 +33,9 @@ export interface Outcome {
 export interface Edit {
   readonly spec?: object;
   readonly annotations?: Readonly<Record<string, string>>;
+  readonly command?: readonly string[];
   readonly args?: readonly string[];
+  readonly graceSeconds?: number;
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -75,14 +77,14 @@ export class StockSet {
     return pod?.metadata.deletionTimestamp ? undefined : pod?.metadata.uid;
   }
 
-  manifest({ spec, annotations, args, env: moreEnv }: Edit = {}) {
+  manifest({ spec, annotations, command, args, graceSeconds = 60, env: moreEnv }: Edit = {}) {
     const { database, mountPath, profile } = this.row;
     const env = { ...database.env, ...(this.isSound && database.envOnPvc), ...moreEnv };
     const settings = database.settings ? [{ name: 'settings', mountPath: '/etc/db' }] : [];
     const mounts = [...(mountPath ? [{ name: 'data', mountPath }] : []), ...settings];
     const container = {
       image: database.image,
-      command: undefined,
+      command,
       args: args ?? database.args,
       env: Object.entries(env).map(([name, value]) => ({ name, value })),
       ports: [{ containerPort: database.port }],
@@ -102,7 +104,7 @@ export class StockSet {
     ];
     const { securityContext } = hardening(profile).pod;
     const pod = {
-      terminationGracePeriodSeconds: 60,
+      terminationGracePeriodSeconds: graceSeconds,
       ...(database.sidecar && { volumes }),
       securityContext: securityContext && {
         ...securityContext,

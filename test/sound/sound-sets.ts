@@ -76,11 +76,12 @@ const LEFT_RUNNING: Expected = {
   text: /is left running, because/,
   reason: 'Its PVCs are empty, both now and in the backup.',
 };
-const unsaved = (...columns: ColumnName[]): Expected => ({
-  columns,
+const NEVER_SAVES: Expected = {
+  columns: BACKUPS,
   text: /has its append-only file turned off/,
-  reason: 'The server keeps running, so the backup lacks the keys that are only in its memory.',
-});
+  reason:
+    'The server has no save points, so the backup lacks the keys that are only in its memory.',
+};
 const ADDRESS: Expected = {
   columns: ['new-name'],
   text: /contains the original's address|^for a copy that cannot reach/,
@@ -97,7 +98,7 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
   'cache-no-pvc': {
     refusals: [{ columns: ['in-place'], text: /has none of its data/, reason: 'It has no PVC.' }],
   },
-  'cache-pvc': { empty: /./, warnings: [EMPTY, LEFT_RUNNING, unsaved(...BACKUPS)] },
+  'cache-pvc': { empty: /./, warnings: [LEFT_RUNNING, NEVER_SAVES] },
   'client-url': { warnings: [ADDRESS] },
   'dump-loop': { empty: /^dumps/ },
   'empty-replica': { empty: /-1$/, warnings: [ADDRESS] },
@@ -120,6 +121,30 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
       },
     ],
   },
+  'pg-nfs-dumps': {
+    refusals: [
+      {
+        columns: ['new-name', 'new-namespace', 'refresh'],
+        text: /can write to the original's nfs volume|has no copy/,
+        reason: "A copy would overwrite the original's dumps.",
+      },
+    ],
+    warnings: [
+      {
+        columns: [
+          ...BACKUPS,
+          'verify',
+          'in-place',
+          'new-name',
+          'isolated',
+          'new-namespace',
+          'refresh',
+        ],
+        text: /does not store its nfs volume dumps/,
+        reason: 'The dumps are not in the backup, although the database is.',
+      },
+    ],
+  },
   'pg-replica': {
     warnings: [
       ADDRESS,
@@ -134,7 +159,7 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
   'pull-secret': {
     elsewhere: differing('pull-secret', { stringData: { '.dockerconfigjson': '{"auths":{}}' } }),
   },
-  'redis-own-image': { empty: /./, warnings: [EMPTY] },
-  'redis-rdb': { empty: /./, warnings: [unsaved('snapshot')] },
+  'redis-own-image': { empty: /./ },
+  'redis-rdb': { empty: /./ },
   symlink: { warnings: [guessed('Only a look at the PVC shows where the link leads.')] },
 };

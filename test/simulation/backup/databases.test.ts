@@ -32,6 +32,7 @@ import {
 
 const POD = addressOf('Pod', 'db-0');
 const ACCEPTED = { 'lint.ordinal.dev/accept-data-not-on-pvc': 'test data' };
+const ON_NODE = { name: 'node', mountPath: '/var/lib/postgresql/data' };
 const STOPPING = { withoutSnapshots: true };
 const NOT_STORED = /^ok: .*the database is not in the backup.* in \/var\/lib\/postgresql\/data/;
 
@@ -117,6 +118,43 @@ describe.skipIf(!hasGnuTar)('a backup without its database', () => {
       const isComplete = (scope: string) => isUsableBackup(backupViewForScope(stored!, scope));
       const scopes = ['default.db', namespaceScope('default'), 'shop.db', namespaceScope('shop')];
       expect(scopes.map(isComplete)).toEqual([false, false, true, true]);
+    }));
+
+  test('on a hostPath concerns only its application and its namespace', () =>
+    play(async (app) => {
+      const { spec } = setOf(running('postgres:17', { volumeMounts: [ON_NODE] }));
+      Object.assign(spec.template.spec, { volumes: [{ name: 'node', hostPath: { path: '/pg' } }] });
+      const labels = { app: 'pg' };
+      const template = { ...spec.template, metadata: { labels } };
+      const deployment = addressOf('Deployment', 'pg', 'apps/v1');
+      await app.site.create({
+        ...deployment,
+        spec: { selector: { matchLabels: labels }, template },
+      });
+      await app.start();
+      expect(await lacking(app, { set: undefined })).toEqual([
+        'the database of Deployment default/pg',
+      ]);
+      const [stored] = await listBackups((await openLocation(app.location, {})).place);
+      const isComplete = (scope: string) => isUsableBackup(backupViewForScope(stored!, scope));
+      const lacks = ['default.deployment.pg', namespaceScope('default')];
+      const others = ['default.db', 'default.release.other', namespaceScope('kube-public'), 'all'];
+      expect([...lacks, ...others].filter(isComplete)).toEqual(others);
+      await app.site.patch(deployment, { metadata: { annotations: ACCEPTED } });
+      expect(await lacking(app, { set: undefined })).toEqual([]);
+    }));
+
+  test('is partial once the transaction log has been seen in the container', () =>
+    play(async (app) => {
+      await app.start(running('zookeeper:3.9'));
+      await markStarted(app);
+      await app.write('1', 'myid');
+      const uid = await uidOfPod(app);
+      app.site.search = () => '/datalog\nend-of-search';
+      expect(await lacking(app, {})).toEqual([]);
+      app.site.search = () => '/datalog\n./version-2/log.1\nend-of-search';
+      expect(await lacking(app, STOPPING)).toEqual(LACKS_DATABASE);
+      expect(await uidOfPod(app)).toBe(uid);
     }));
 
   test.for(['backups', 'db.tar'])('keeps the last complete one in %s', (name) =>
@@ -222,14 +260,27 @@ describe.skipIf(!hasGnuTar)('a database that is outside its PVC', () => {
 });
 
 describe.skipIf(!hasGnuTar)('a backup of Redis', () => {
-  test('warns of unsaved keys, unless the server is stopped', () =>
+  test('warns of unsaved keys only if the server has no save points', () =>
     play(async (app) => {
       await app.start(running('redis:7'));
+      expect(await backUp(app)).toBe('ok: ');
+      await app.edit(setOf(running('redis:7', { args: ['--save', ''] })).spec);
       expect(await backUp(app)).toMatch(
         /^ok: warning: Redis in StatefulSet default\/db.*appendonly/,
       );
-      expect(await backUp(app, STOPPING)).not.toContain('appendonly');
     }));
+
+  test.for(['full', 'locked'])('is partial, and does not stop a server that is %s', (value) =>
+    play(async (app) => {
+      await app.start(running('redis:7', { env: [{ name: 'PRETEND', value }] }));
+      await app.write('keys', 'dump.rdb');
+      const uid = await uidOfPod(app);
+      expect(await lacking(app, STOPPING)).toEqual(['the latest writes of PVC default/data-db-0']);
+      expect(await uidOfPod(app)).toBe(uid);
+      await app.write('keys', 'appendonly.aof');
+      expect(await lacking(app, STOPPING)).toHaveLength(value === 'locked' ? 0 : 1);
+    }),
+  );
 });
 
 test.skipIf(!hasGnuTar).for<[string, boolean]>([

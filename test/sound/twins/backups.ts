@@ -5,6 +5,11 @@ const LOSES = /loses its data/;
 const STOPS = { apply: LOSES, scale: LOSES, restart: LOSES, 'delete-pod': LOSES, move: LOSES };
 const PARTIAL = /^partial: the database is not in the backup/;
 
+const unsaved = (fault: string, reason: RegExp): Twin => ({
+  manifests: edited('redis-rdb', { server: { env: [{ name: 'PRETEND', value: fault }] } }),
+  refusals: { snapshot: reason, 'without-snapshots': reason },
+});
+
 export const BACKUP_TWINS: Readonly<Record<string, Twin>> = {
   'a PostgreSQL beside its PVC': {
     manifests: edited('subpath', { server: dataAt('/data') }),
@@ -33,6 +38,14 @@ export const BACKUP_TWINS: Readonly<Record<string, Twin>> = {
     }),
     empty: /./,
     refusals: { snapshot: PASSES, verify: /has started with an empty database/ },
+  },
+  'a Redis whose password is unknown': unsaved('locked', /could not be asked to save/),
+  'a Redis on a nearly full volume': unsaved('full', /has not saved.*Expand the PVC/),
+  'a PostgreSQL on the NFS share for its dumps': {
+    manifests: edited('pg-nfs-dumps', {
+      server: { volumeMounts: [{ name: 'dumps', mountPath: '/var/lib/postgresql/data' }] },
+    }),
+    refusals: { snapshot: /^partial: PostgreSQL keeps its files on the nfs volume/ },
   },
   'a ZooKeeper whose transaction log is in /datalog': {
     manifests: edited('zookeeper-own-config', { server: dataAt('/data') }),

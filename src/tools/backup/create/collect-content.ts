@@ -57,8 +57,7 @@ export async function collectContent(
       !set.custom && { setKind: set.kind, covers: coveredScopes(objects) }),
   };
   const current = await withoutOutdatedMemberRevisions(cluster.client, objects);
-  const lacksDatabase = absent.length > 0;
-  return { objects: current, leftOut, details, lacksDatabase, namespace: await facts(), claims };
+  return { objects: current, leftOut, details, namespace: await facts(), claims };
 }
 
 interface WantedData extends Pick<

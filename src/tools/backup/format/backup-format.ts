@@ -152,6 +152,8 @@ export interface LeftOutItem {
   readonly reason: string;
   /** The backup has skipped it, because a member that the backup had stopped did not return. */
   readonly isCutShort?: boolean;
+  /** If present, it concerns only these applications and their namespace. */
+  readonly scopes?: readonly string[];
 }
 
 /** The data of a claim: compressed, in parts. */

@@ -32,7 +32,9 @@ function kindOf({ what }: LeftOutItem) {
 
 /** Undefined if a whole kind or API is missing. */
 export const namespaceOfLeftOut = (item: LeftOutItem) =>
-  objectOf(item)?.namespace ?? wholeNamespaceOf(item);
+  item.scopes
+    ? namespaceIn(item.scopes[0] ?? '')
+    : (objectOf(item)?.namespace ?? wholeNamespaceOf(item));
 
 /**
  * The entries of `leftOut` that concern `scope`. For the scope `all`, these are the entries that
@@ -43,6 +45,7 @@ export function leftOutFor({ leftOut = [], volumes }: BackupInfo, scope: string)
   const namespace = namespaceIn(scope);
   const isWorkload = WORKLOAD_SCOPE.test(scope);
   return leftOut.filter((item) => {
+    if (item.scopes) return item.scopes.includes(scope);
     const object = objectOf(item);
     const kind = kindOf(item);
     if (kind)
@@ -68,6 +71,7 @@ export function mayLackClaimData(info: BackupInfo, claim: string): boolean {
   // break for a deleted PVC if anything was left out.
   if (!contains) return true;
   return leftOut.some((item) => {
+    if (item.scopes) return false;
     const object = objectOf(item);
     const kind = kindOf(item);
     if (kind) return kind.resource === 'persistentvolumeclaims' && kind.exceptIn !== namespace;

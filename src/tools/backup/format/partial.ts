@@ -61,11 +61,20 @@ export const missingData = {
    */
   consistency: (claim: string, reason: string) =>
     entry(`a consistent copy of PVC ${claim}`, reason),
+  /** A Redis has keys only in its memory, and was not made to save them. The volume is stored. */
+  writes: (claim: string, reason: string) => entry(`the latest writes of PVC ${claim}`, reason),
   /** restic could not read all files. The others are stored. */
   someFiles: (claim: string, reason: string) => entry(`some files of PVC ${claim}`, reason),
   /**
-   * A running database that always writes files was seen to have none on its PVC, and its workload
-   * does not accept that by its annotation. The volume is stored. A guess only warns.
+   * A running database that always writes files was seen to have none on its PVC, or to have a
+   * part of them elsewhere, and its workload does not accept that by its annotation. The volume is
+   * stored. A guess only warns.
    */
   database: (claim: string, reason: string) => entry(`the database of PVC ${claim}`, reason),
 };
+
+/** A known database of this workload is on a lasting volume that is no PVC, such as a hostPath. */
+export const missingDatabaseOf = (
+  title: string,
+  details: Required<Pick<LeftOutItem, 'reason' | 'scopes'>>,
+): LeftOutItem => ({ what: `the database of ${title}`, ...details });

@@ -97,8 +97,6 @@ function placesIn(namespace: string, near: readonly KubernetesObject[]) {
   const workloads = near.flatMap((object) =>
     namedPodTemplatesOf(object).map(([, template]) => ({ object, names: namedClaims(template) })),
   );
-  const scopeOfKind = (kind: string, name: string) =>
-    scopeName(setKeyOf({ kind, namespace, name }));
   return (name: string, claim?: PersistentVolumeClaim) => {
     const member = sets.find(({ set }) => memberClaimParts(name, set));
     const parts = member && memberClaimParts(name, member.set);
@@ -107,19 +105,25 @@ function placesIn(namespace: string, near: readonly KubernetesObject[]) {
       ...sets.flatMap(({ set }) => (namedClaims(set.spec?.template ?? {}).has(name) ? set : [])),
       ...workloads.flatMap(({ object, names }) => (names.has(name) ? object : [])),
     ];
-    const releases = [...users, ...(claim ? [claim] : [])].flatMap(
-      (object) => releaseOf(object) ?? [],
-    );
-    const scopes = [
-      ...coveredScopes(users),
-      ...releases.map((release) => scopeOfKind('Helm release', release)),
-      scopeOfKind('Namespace', namespace),
-    ];
     return {
       claim: `${namespace}/${name}`,
       group: `${namespace}/${parts ? `${parts.template}-${nameOf(member.set)}` : name}`,
-      scopes: [...new Set(scopes)],
+      scopes: scopesOfUsers(namespace, users, claim),
       ...(parts && !member.active.includes(Number(parts.ordinal)) && { isIdle: true }),
     };
   };
+}
+
+/** The scopes of the applications that the workloads and a PVC belong to, and of their namespace. */
+export function scopesOfUsers(
+  namespace: string,
+  users: readonly KubernetesObject[],
+  claim?: PersistentVolumeClaim,
+): string[] {
+  const scopeOf = (kind: string, name: string) => scopeName(setKeyOf({ kind, namespace, name }));
+  const releases = [...users, ...(claim ? [claim] : [])].flatMap(
+    (object) => releaseOf(object) ?? [],
+  );
+  const ofReleases = releases.map((release) => scopeOf('Helm release', release));
+  return [...new Set([...coveredScopes(users), ...ofReleases, scopeOf('Namespace', namespace)])];
 }

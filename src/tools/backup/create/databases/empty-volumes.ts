@@ -14,13 +14,8 @@ import {
   acceptsDataOutside,
   dataOutsidePvc,
 } from '../../../catalog/plan/data/data-outside.ts';
-import {
-  keepsWritesInMemory,
-  mustHaveFiles,
-  savesOnPvc,
-  savesOnStop,
-} from '../../../catalog/plan/data/persistence.ts';
-import { hasKnownImage, serversIn } from '../../../catalog/plan/data/servers.ts';
+import { mustHaveFiles, savesOnPvc, savesOnStop } from '../../../catalog/plan/data/persistence.ts';
+import { serversIn } from '../../../catalog/plan/data/servers.ts';
 import {
   mountedClaimsOf,
   podWorkloadOf,
@@ -102,17 +97,15 @@ export function isSeenEmpty(
 export function emptyVolumeWarnings(
   copies: readonly CopiedUser[],
   measures: ReadonlyMap<string, VolumeMeasure>,
+  isExplained: (pod: Pod) => boolean,
 ): string[] {
   const byWorkload = new Map<string, CopiedUser[]>();
   for (const copy of copies) {
     const isRunning = copy.pod.status?.containerStatuses?.some(({ state }) => state?.running);
     const isEmpty = copy.claims.every((claim) => isSeenEmpty(claim, copy, measures));
     if (!isRunning || !isEmpty || copy.isAccepted) continue;
-    // A Redis that has not saved yet gets the warning about its unsaved keys instead.
-    const hasNotSaved = lateWritersOf(copy).some(
-      (server) => savesOnPvc(server) && (hasKnownImage(server) || keepsWritesInMemory(server)),
-    );
-    if (hasNotSaved && !hasServerOutside(copy)) continue;
+    // A Redis without keys has no file, and one that has not saved is reported for that.
+    if (isExplained(copy.pod) && !hasServerOutside(copy)) continue;
     append(byWorkload, copy.title, copy);
   }
   return [...byWorkload].map(([title, users]) => warningOf(title, users));

@@ -3,6 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
+  nameOf,
   namespaceOf,
   uidOf,
   type KubernetesObject,
@@ -18,10 +19,16 @@ import { actionsOn, type PodWithDataOutside } from '../../../stops/plan/finding-
 import { readDataOutside } from '../../../stops/read-databases.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
-import { byNamespace, claimUsers, type ClaimUser } from '../../objects/claim-users.ts';
+import {
+  byNamespace,
+  claimUsers,
+  namedClaims,
+  podsUsing,
+  type ClaimUser,
+} from '../../objects/claim-users.ts';
 import { knownObjectsOf } from '../../objects/known-objects.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import type { BackupHooks } from '../hooks/plan-hooks.ts';
+import { hookOf, type BackupHooks } from '../hooks/plan-hooks.ts';
 import {
   emptyVolumeWarnings,
   mayWriteOnStop,
@@ -30,7 +37,9 @@ import {
   type CopyMethod,
 } from './empty-volumes.ts';
 import { absenceText, absentByFinding, absentByMeasure } from './missing-databases.ts';
-import { unsavedWritesWarning } from './unsaved-writes.ts';
+import { hasAppendOnlyFile } from './redis/find-append-only-file.ts';
+import { UnsavedKeys } from './redis/unsaved-keys.ts';
+import { lookInDirectory, unstoredDatabases } from './unstored-databases.ts';
 
 export interface ExaminedDatabases {
   /** What the backup records about the databases that it lacks, without being partial. */
@@ -39,9 +48,15 @@ export interface ExaminedDatabases {
   lostOnStop(pod: Pod): Promise<DataOutside | undefined>;
   /** Whether a stop may put the first file on the user's PVCs, and is not known to lose data. */
   mayWriteOnStop(user: ClaimUser, pod: Pod): Promise<boolean>;
+  /**
+   * Has each Redis on the user's PVCs save. Call it before the hooks. Returns false if one still
+   * has keys only in memory, so that it must not be stopped.
+   */
+  saveKeys(user: ClaimUser, copy?: { readonly stopsPods: boolean }): Promise<boolean>;
+  readonly keys: Pick<UnsavedKeys, 'mayMissSignal' | 'shutDownLate'>;
   /** Call it whenever PVCs are read. */
   onCopy(user: ClaimUser, method: CopyMethod): void;
-  /** Warns of empty volumes. Returns an item for each PVC that was seen to lack its database. */
+  /** Warns of empty volumes. Returns an item for each database, or part of one, that is missing. */
   conclude(measures: ReadonlyMap<string, VolumeMeasure>): LeftOutItem[];
 }
 
@@ -56,14 +71,17 @@ export async function examineDatabases(
   subject: Subject,
   work: OperationContext,
 ): Promise<ExaminedDatabases> {
-  const { objects, hooks } = subject;
-  const { notes, absent, looks } = await lookAtFindings(cluster, subject, work);
+  const { objects } = subject;
+  const { notes, absent, looks, seen } = await lookAtFindings(cluster, subject, work);
   for (const { what, reason } of notes) work.warn(`warning: ${what}: ${reason}`);
   const known = knownObjectsOf(objects);
+  const unstored = await unstoredDatabases(cluster, { objects, known }, work);
   const copies = new Map<string, CopiedUser>();
+  const keys = new UnsavedKeys(cluster, work);
   const findingOf = async (pod: Pod) => {
     const findings = (await readDataOutside(cluster.client, [pod]))
       .map((finding) => ({ ...finding, look: looks.get(serverKey(finding)) }))
+      .map((finding) => (seen.has(serverKey(finding)) ? asCertain(finding) : finding))
       .filter((finding) => actionsOn(finding).downtime !== 'as-usual');
     return findings.find((finding) => actionsOn(finding).downtime === 'never') ?? findings[0];
   };
@@ -81,23 +99,62 @@ export async function examineDatabases(
     },
     mayWriteOnStop: async (user, pod) =>
       mayWriteOnStop(describe(user, pod)) && !(await findingOf(pod)),
+    keys,
+    async saveKeys(user, { stopsPods } = { stopsPods: false }) {
+      // A pod that is stopped for its copy does not run the hooks in its annotations.
+      const hooks = stopsPods ? { ...subject.hooks, ignoreHookAnnotations: true } : subject.hooks;
+      let isSaved = true;
+      for (const pod of await podsWithRedis(cluster, user, objects)) {
+        const running = {
+          ...describe(user, pod),
+          hasHook: hookOf(pod, 'before', hooks) !== undefined,
+          hasAppendOnlyFile: (claims: ClaimUser['claims']) =>
+            hasAppendOnlyFile(cluster, { ...user, claims, helper: subject.helper }, work),
+        };
+        if (!(await keys.save(running))) isSaved = false;
+      }
+      return isSaved;
+    },
     onCopy(user, method) {
       const { pod } = user.member;
       if (!pod) return;
-      const copy = { ...describe(user, pod), method };
-      copies.set(user.claims.map(keyOf).join(), copy);
-      const warning = method !== 'stopped' && unsavedWritesWarning(pod, { ...copy, hooks });
-      if (warning) work.warn(warning);
+      copies.set(user.claims.map(keyOf).join(), { ...describe(user, pod), method });
     },
     conclude(measures) {
       const copied = [...copies.values()];
-      for (const warning of emptyVolumeWarnings(copied, measures)) work.warn(warning);
-      const items = [...copied.flatMap((copy) => absentByMeasure(copy, measures)), ...absent];
+      const isExplained = (pod: Pod) => keys.explainsEmptiness(pod);
+      for (const warning of emptyVolumeWarnings(copied, measures, isExplained)) work.warn(warning);
+      const empty = copied.flatMap((copy) => absentByMeasure(copy, measures));
+      const items = [...empty, ...keys.missing, ...absent, ...unstored];
       // A finding names the cause, so it replaces what the measure says about the same PVC.
       return [...new Map(items.map((item) => [item.what, item])).values()];
     },
   };
 }
+
+/** Several pods may use one PVC. They are listed only if one of them may be a Redis. */
+async function podsWithRedis(
+  { client }: OpenCluster,
+  { member, claims }: ClaimUser,
+  objects: readonly KubernetesObject[],
+): Promise<Pod[]> {
+  const namespace = namespaceOf(claims[0]!);
+  const hasRedis = (spec: Pod['spec']) =>
+    serversOfPod(spec ?? {}).some(({ database }) => database.persistence);
+  const isUser = (object: KubernetesObject) => {
+    const template = namespaceOf(object) === namespace ? podTemplateOf(object) : undefined;
+    const names = template && namedClaims(template);
+    return claims.some((claim) => names?.has(nameOf(claim))) && hasRedis(template?.spec);
+  };
+  if (!hasRedis(member.pod?.spec) && !hasRedis(member.template.spec) && !objects.some(isUser))
+    return [];
+  return podsUsing(claims, await listPods(client, namespace)).filter(({ spec }) => hasRedis(spec));
+}
+
+const asCertain = <T extends PodWithDataOutside>(finding: T): T => ({
+  ...finding,
+  outside: { ...finding.outside, isCertain: true },
+});
 
 const serverKey = ({ pod, outside }: PodWithDataOutside) =>
   `${uidOf(pod)}/${outside.server.container.name}`;
@@ -111,6 +168,7 @@ async function lookAtFindings(
   const notes = new Map<string, LeftOutItem>();
   const absent: LeftOutItem[] = [];
   const looks = new Map<string, 'found'>();
+  const seen = new Set<string>();
   for (const user of await databaseUsers(cluster, objects)) {
     const { pod } = user.member;
     if (!pod) continue;
@@ -123,14 +181,19 @@ async function lookAtFindings(
       if (look === 'found') looks.set(serverKey(finding), look);
       const { backup } = actionsOn({ ...finding, look });
       if (backup === 'none') continue;
-      const items = backup === 'partial' ? absentByFinding(outside, user.claims) : [];
+      // The PVC has the server's other files, so only the directory itself shows what is missing.
+      const isPart = outside.directory.content !== 'files';
+      const isSeen = isPart && (await lookInDirectory(cluster, finding, work)) === 'found';
+      if (isSeen) seen.add(serverKey(finding));
+      const proven = isSeen ? asCertain(finding).outside : outside;
+      const items = backup === 'partial' || isSeen ? absentByFinding(proven, user.claims) : [];
       absent.push(...items);
       if (items.length > 0) continue;
       const what = `volumes of ${workloadOfUser(user, pod, objects).title}`;
       notes.set(`${what} ${outside.server.container.name}`, { what, reason: absenceText(outside) });
     }
   }
-  return { notes: [...notes.values()], absent, looks };
+  return { notes: [...notes.values()], absent, looks, seen };
 }
 
 /** Pods are listed only in the namespaces that have a known database. */

@@ -113,7 +113,12 @@ async function stopAndCopy(
   const reader = readerOf(cluster, copying);
   const stop = async () => {
     for (const pod of stoppable.pods) await copying.refuseStop(pod);
-    await stoppable.stop(copying.onStop);
+    const stopped = new AbortController();
+    const onStop = () => {
+      copying.onStop();
+      void databases.keys.shutDownLate(stoppable.pods, stopped.signal);
+    };
+    await stoppable.stop(onStop).finally(() => stopped.abort());
     return !(await warnOfWriters(cluster, copying, work));
   };
   const stopAndWrite = async (helper: Shell) => {
@@ -162,6 +167,7 @@ export async function copyWhileInUse(
 ): Promise<void> {
   const { claims, output, hooks } = copying;
   const isInUse = await warnOfWriters(cluster, copying, work);
+  await copying.databases.saveKeys(copying);
   copying.databases.onCopy(copying, 'running');
   await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
     await checkExclusions(helper, copying, work);
@@ -204,6 +210,7 @@ export async function copyIfUnchanged(
     return await withHooks(cluster, { claims, hooks, work }, () => writeWatched(helper));
   };
   const request = readerOf(cluster, copying);
+  await copying.databases.saveKeys(copying);
   let isCopied = false;
   await trySecondMount(claims, async () => {
     isCopied = await withHelper(cluster, { request, work }, copyLive);

@@ -1,6 +1,6 @@
 // When a backup stops a pod. It never does without `--without-snapshots` or `--allow-downtime`.
 // With them, `claimsWithDowntime` says which PVCs are concerned. Their pods are stopped unless
-// `copyMember`, `copyOtherWorkload` or `copyIfEmpty` copies them while they run, or refuses.
+// `copyMember`, `copyOtherWorkload` or `stopUnlessEmpty` copies them while they run, or refuses.
 // `refuseUnstoppable` is asked first, and one such member keeps its whole application from being
 // copied. `refuseLossOfData` is asked last. A stop is an eviction, so it obeys quorums and
 // PodDisruptionBudgets. If a member that was ready does not return, its copy is kept, the result
@@ -173,14 +173,25 @@ export async function copyOtherWorkload(
   await stopUnlessEmpty(cluster, { ...copying, stoppable }, work);
 }
 
+/** A pod also keeps running if its Redis has keys that it could not save. */
 async function stopUnlessEmpty(
   cluster: OpenCluster,
   copying: StoppingCopy,
   work: OperationContext,
 ): Promise<void> {
+  const { databases, stoppable, output, claims } = copying;
+  const saveKeys = () => databases.saveKeys(copying, { stopsPods: true });
+  if (!(await saveKeys())) return await copyWhileInUse(cluster, copying, work);
   const lastChecks: LastChecks = {
-    copyWithoutStop: (helper) => copyIfEmpty(helper, copying, work),
-    refuseStop: (pod) => refuseLossOfData(cluster, pod, copying.databases),
+    async copyWithoutStop(helper) {
+      // Clients have kept writing while the helper pod started.
+      if (!databases.keys.mayMissSignal(stoppable.pods) || (await saveKeys()))
+        return await copyIfEmpty(helper, copying, work);
+      databases.onCopy(copying, 'running');
+      await output.volumes.write(helper, { claims }, work);
+      return true;
+    },
+    refuseStop: (pod) => refuseLossOfData(cluster, pod, databases),
   };
   await copyStopped(cluster, { ...copying, ...lastChecks }, work);
 }

@@ -69,10 +69,17 @@ export function keepsWritesInMemory(server: DatabaseContainer): boolean {
 
 /** Whether the server may have data without any file, which it then saves when it stops. */
 export function savesOnStop(server: DatabaseContainer): boolean {
-  const { savesOnStop: maySave, persistence } = server.database;
-  const storesNothing = persistence?.ways.every((way) => isTurnedOff(way, server));
-  return maySave === true && !storesNothing;
+  return server.database.savesOnStop === true && !storesNothing(server);
 }
+
+/** Whether the manifests turn off each way in which the server would write its data to files. */
+export const storesNothing = (server: DatabaseContainer) =>
+  server.database.persistence?.ways.every((way) => isTurnedOff(way, server)) === true;
+
+/** Whether the manifests turn off the snapshots that the server would save now and then. */
+export const neverSaves = (server: DatabaseContainer) =>
+  server.database.persistence?.ways.some((way) => !way.isContinuous && isTurnedOff(way, server)) ===
+  true;
 
 /**
  * Whether a server that saves when it stops can be expected to save on a PVC. An image of unknown

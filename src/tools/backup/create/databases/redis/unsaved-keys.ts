@@ -1,0 +1,173 @@
+// What a backup does about the keys that Redis and its relatives have only in memory.
+import type { PersistentVolumeClaim, Pod } from '../../../../../core/api/generated/types.ts';
+import {
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespacedName,
+  uidOf,
+} from '../../../../../core/api/meta/object.ts';
+import { pods as podResource } from '../../../../../core/api/resources.ts';
+import { sleep, systemClock } from '../../../../../core/base/clock.ts';
+import type { OpenCluster } from '../../../../../core/client/open-cluster.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../../core/volume-copy/operation-context.ts';
+import {
+  keepsWritesInMemory,
+  mustHaveFiles,
+  neverSaves,
+} from '../../../../catalog/plan/data/persistence.ts';
+import type { DatabaseContainer } from '../../../../catalog/plan/data/servers.ts';
+import { mountedClaimsOf } from '../../../../catalog/plan/data/workload.ts';
+import { containerStatusOf } from '../../../../stops/plan/lost-data.ts';
+import type { LeftOutItem } from '../../../format/backup-format.ts';
+import { missingData } from '../../../format/partial.ts';
+import { EXCLUDE_ANNOTATION } from '../../../plan/excluded-claims.ts';
+import { databaseServersOf, type PodWithClaims } from '../empty-volumes.ts';
+import type { SaveOutcome } from './decide-save.ts';
+import { saveKeys, type SaveResult } from './save-keys.ts';
+
+export interface RunningPod extends PodWithClaims {
+  /** A hook runs in the pod before its volumes are read. */
+  readonly hasHook: boolean;
+  /** Looks at the PVCs without the container's help. */
+  hasAppendOnlyFile(claims: readonly PersistentVolumeClaim[]): Promise<boolean>;
+}
+
+interface SavedServer {
+  readonly pod: Pod;
+  readonly server: DatabaseContainer;
+  readonly results: readonly SaveResult[];
+  readonly missing: readonly LeftOutItem[];
+  /** An empty PVC is no surprise: the server has no keys, or the backup has said what it lacks. */
+  readonly explainsEmptiness: boolean;
+}
+
+const DEFAULT_GRACE_SECONDS = 30;
+const FOR_A_CACHE = `If it is a cache, give the PVC the annotation ${EXCLUDE_ANNOTATION}=true`;
+
+export class UnsavedKeys {
+  readonly #cluster: OpenCluster;
+  readonly #work: OperationContext;
+  /** The last result for each container. */
+  readonly #servers = new Map<string, SavedServer>();
+
+  constructor(cluster: OpenCluster, work: OperationContext) {
+    this.#cluster = cluster;
+    this.#work = work;
+  }
+
+  /** Saves one server at a time. Returns false if the backup lacks keys, so the pod must not stop. */
+  async save(running: RunningPod): Promise<boolean> {
+    const { pod } = running;
+    let isSaved = true;
+    for (const server of databaseServersOf(running)) {
+      const claims = running.claims.filter((one) => mountedClaimsOf(server).includes(nameOf(one)));
+      const isRunning = containerStatusOf(pod, server.container)?.state?.running !== undefined;
+      if (!server.database.persistence || !isRunning || claims.length === 0) continue;
+      const key = `${keyOf(pod)} ${server.container.name} ${claims.map(nameOf).join()}`;
+      const earlier = this.#servers.get(key);
+      // Another attempt would only wait, or fail, once more.
+      const isFinal =
+        earlier?.results.some(({ outcome }) => outcome.is === 'unsaved') &&
+        uidOf(earlier.pod) === uidOf(pod);
+      const saved = isFinal ? earlier! : await this.#saveServer(server, { ...running, claims });
+      this.#servers.set(key, saved);
+      isSaved &&= saved.missing.length === 0;
+    }
+    return isSaved;
+  }
+
+  async #saveServer(server: DatabaseContainer, running: RunningPod): Promise<SavedServer> {
+    const { pod, claims, title, hasHook } = running;
+    const { signal, warn } = this.#work;
+    const timeoutMs = timeoutOf(this.#work);
+    const request = { cluster: this.#cluster, pod, server, claims, signal, timeoutMs };
+    const results = await saveKeys(request);
+    const outcomes: SaveOutcome[] = [];
+    for (const { outcome } of results)
+      outcomes.push(outcome.is === 'unasked' ? await excused(outcome, server, running) : outcome);
+    const { name, persistence } = server.database;
+    const warns = outcomes.some(({ is }) => is === 'cache') && !hasHook;
+    if (warns)
+      warn(
+        `warning: ${name} in ${title} has its append-only file turned off, and no save points, so the backup lacks the keys that were written since its last save. ${persistence?.advice} ${FOR_A_CACHE}`,
+      );
+    const missing = outcomes.flatMap((outcome) => missingItemsOf(outcome, server, running));
+    const isExplained = ({ is }: SaveOutcome) => is === 'stored' || is === 'unsaved';
+    const explainsEmptiness = warns || outcomes.some(isExplained);
+    return { pod, server, results, missing, explainsEmptiness };
+  }
+
+  get missing(): LeftOutItem[] {
+    return [...this.#servers.values()].flatMap(({ missing }) => missing);
+  }
+
+  explainsEmptiness(pod: Pod): boolean {
+    return this.#of([pod]).some(({ explainsEmptiness }) => explainsEmptiness);
+  }
+
+  /** Whether a server of these pods may be killed without the save with which it usually stops. */
+  mayMissSignal(pods: readonly Pod[]): boolean {
+    return this.#of(pods).some(({ results }) => results.some(({ shutDown }) => shutDown));
+  }
+
+  /**
+   * Call it when the pods are evicted. A server that still runs late in the grace period has missed
+   * the signal, and is told to stop. It never fails, and ends when `stopped` is aborted.
+   */
+  async shutDownLate(pods: readonly Pod[], stopped: AbortSignal): Promise<void> {
+    const api = this.#cluster.client.resource(podResource);
+    const watch = async ({ pod, server, results }: SavedServer) => {
+      if (!results.some(({ shutDown }) => shutDown)) return;
+      const graceSeconds = pod.spec?.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS;
+      // A preStop hook may need the server for a failover.
+      const share = server.container.lifecycle?.preStop ? 0.8 : 0.5;
+      for (let live = pod; !isTerminating(live);) {
+        await sleep(systemClock, 1000 * share * Math.max(graceSeconds, 1), stopped);
+        live = await api.get(namespacedName(pod));
+        if (uidOf(live) !== uidOf(pod)) return;
+      }
+      for (const { shutDown } of results) await shutDown?.(stopped);
+    };
+    await Promise.allSettled(this.#of(pods).map(watch));
+  }
+
+  #of(pods: readonly Pod[]): SavedServer[] {
+    const uids = new Set(pods.map(uidOf));
+    return [...this.#servers.values()].filter(({ pod }) => uids.has(uidOf(pod)));
+  }
+}
+
+/** A server that cannot be asked needs no save if something else shows that. */
+async function excused(
+  outcome: SaveOutcome,
+  server: DatabaseContainer,
+  running: RunningPod,
+): Promise<SaveOutcome> {
+  const skipped = { is: 'skipped' } as const;
+  if (mustHaveFiles(server) || running.hasHook) return skipped;
+  if (neverSaves(server)) return keepsWritesInMemory(server) ? { is: 'cache' } : skipped;
+  // Other programs use the port and the directory of Redis too.
+  const isGuess = server.recognizedBy === 'port' || server.recognizedBy === 'mount';
+  if (isGuess && outcome.is === 'unasked' && outcome.isUnseen) return skipped;
+  return (await running.hasAppendOnlyFile(running.claims)) ? skipped : outcome;
+}
+
+function missingItemsOf(
+  outcome: SaveOutcome,
+  { database }: DatabaseContainer,
+  { pod, claims, isAccepted }: RunningPod,
+): LeftOutItem[] {
+  const subject = `${database.name} in pod ${nameOf(pod)}`;
+  if (outcome.is === 'elsewhere' && !isAccepted) {
+    const reason = `the database is not in the backup, because ${subject} saves its keys outside its PVCs. The query \`CONFIG GET dir\` shows where. Take a dump first, then mount the PVC there, and load the dump. ${FOR_A_CACHE}`;
+    return claims.map((claim) => missingData.database(keyOf(claim), reason));
+  }
+  if (outcome.is !== 'unasked' && outcome.is !== 'unsaved') return [];
+  const failure = outcome.is === 'unasked' ? 'could not be asked to save' : 'has not saved';
+  const reason = `${subject} ${failure} the keys in its memory, because ${outcome.cause}. ${outcome.remedy}. ${FOR_A_CACHE}`;
+  return claims.map((claim) => missingData.writes(keyOf(claim), reason));
+}
