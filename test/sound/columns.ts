@@ -6,6 +6,7 @@ import { claimNames } from '../../src/core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { type AnySet, isSet } from '../../src/core/api/ordinal/any-set.ts';
+import { nodes } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { errorMessage } from '../../src/core/base/errors.ts';
 import { judgeEmptiness } from '../../src/core/volume-guard/plan/judge-emptiness.ts';
@@ -30,6 +31,8 @@ export interface Application {
   readonly manifests: readonly KubernetesObject[];
   /** Matches the names of the PVCs on which its server writes no file. */
   readonly empty?: RegExp | undefined;
+  /** The `containerRuntimeVersion` of the first cluster's nodes. By default it is unknown. */
+  readonly runtime?: string | undefined;
   /** The objects that the other cluster has before the move. */
   readonly elsewhere?: readonly KubernetesObject[] | undefined;
   /** The objects as they are edited there before the move back. */
@@ -58,6 +61,12 @@ const placed = (object: KubernetesObject) => ({
   ...object,
   metadata: { namespace, ...object.metadata },
 });
+async function setRuntime({ client }: Site, containerRuntimeVersion: string): Promise<void> {
+  const api = client.resource(nodes);
+  const body = { status: { nodeInfo: { containerRuntimeVersion } } };
+  for (const node of (await api.list({})).items)
+    await api.patch({ name: nameOf(node), subresource: 'status' }, { type: 'merge', body });
+}
 const optionsOf = (site: Site) => ({
   site,
   namespace,
@@ -219,6 +228,7 @@ export async function outcomesOf(
   const manifests = application.manifests.map(placed);
   const outcomes = new Map<ColumnName, Outcome>();
   const { violation } = await stage.play(async () => {
+    if (application.runtime) await setRuntime(sites[0], application.runtime);
     for (const object of manifests) await sites[0].create(object);
     for (const object of application.elsewhere ?? []) await sites[1].create(placed(object));
     for (const column of columns) {

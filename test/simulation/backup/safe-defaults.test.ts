@@ -7,6 +7,7 @@ import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
 import {
   addressOf,
+  CLAIM,
   forbid,
   hasGnuTar,
   play,
@@ -42,6 +43,7 @@ describe.skipIf(!hasGnuTar)('by default', () => {
       await app.backUp();
       const typed = (typedNamespace: string) => ({ set: undefined, typedNamespace });
       expect(await app.restore(typed('shop'))).toMatch(refusalWith('is of namespace default'));
+      await app.remove(app.set, CLAIM);
       expect(await app.restore(typed('default'))).toMatch(/^ok/);
       await app.backUp({ set: undefined });
       const ofCluster = refusalWith('the whole cluster.*namespace/default.*--all-namespaces');
@@ -50,6 +52,7 @@ describe.skipIf(!hasGnuTar)('by default', () => {
         verifyBackup(cluster, { from: app.location, ...typed('default'), ...work }),
       );
       expect(await verifying).toMatch(ofCluster);
+      await app.remove(app.set, CLAIM);
       expect(await app.restore({ ...typed('default'), allNamespaces: true })).toMatch(/^ok/);
     }));
 

@@ -22,6 +22,12 @@ export const BACKUP_TWINS: Readonly<Record<string, Twin>> = {
       'in-place': LOSES,
     },
   },
+  "a PVC that the volume of Bitnami's PostgreSQL covers": {
+    manifests: edited('bitnami-pg', { server: dataAt('/bitnami') }),
+    runtime: 'containerd://2.1.0',
+    empty: /./,
+    refusals: { ...STOPS, snapshot: PARTIAL, 'in-place': LOSES },
+  },
   'a Secret that moves PostgreSQL off its PVC': {
     manifests: edited('pgdata-secret', { config: { dir: '/hidden/data' } }),
     empty: /./,
