@@ -104,10 +104,20 @@ const covered = scenarioOf({
   profile: 'plain',
 });
 
+/** The row `sound` of Redis starts as root, and this one runs as a user without capabilities. */
+const guardedRedis = scenarioOf({
+  database: STOCK_DATABASES.redis,
+  layout: 'guarded',
+  mountPath: STOCK_DATABASES.redis.directory,
+  kind: 'StatefulSet',
+  profile: 'hardened',
+});
+
 export const rowScenarios: readonly Scenario[] = [
   ...Object.values(STOCK_DATABASES).flatMap(rowsOf).map(scenarioOf),
   ...FURTHER_DATABASES.flatMap(rowsOf)
     .filter(({ mountPath }) => mountPath)
     .map(scenarioOf),
+  guardedRedis,
   { ...covered, needsRealCluster: true },
 ];

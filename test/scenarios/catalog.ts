@@ -40,6 +40,7 @@ import { refusedChownScenarios } from './refused-chown.ts';
 import { rehearsalScenario } from './rehearsal.ts';
 import { replacedPoolScenarios } from './replaced-pool.ts';
 import { retainedCopiesScenario } from './retained-copies.ts';
+import { safeRestoreScenarios } from './safe-restores.ts';
 import { scaleDownDeletesScenarios } from './scale-down-deletes.ts';
 import type { Scenario } from './scenario.ts';
 import { cassandraSequences } from './sequences/cassandra.ts';
@@ -68,6 +69,7 @@ const written: readonly Scenario[] = [
   ...backupScenarios,
   ...verificationScenarios,
   rehearsalScenario,
+  ...safeRestoreScenarios,
   ...twoClusterScenarios,
   dividedEtcdScenario,
   ...volumeScenarios,

@@ -33,6 +33,12 @@ export interface Application {
   readonly empty?: RegExp | undefined;
   /** The `containerRuntimeVersion` of the first cluster's nodes. By default it is unknown. */
   readonly runtime?: string | undefined;
+  /** Its Redis has not written an append-only file. */
+  readonly writesOnlyDump?: true | undefined;
+  /** The image that its server gets after the backups, before the restore in place. */
+  readonly upgradedTo?: string | undefined;
+  /** The backups and restores are of the namespace, and not only of the set. */
+  readonly isWholeNamespace?: true | undefined;
   /** The objects that the other cluster has before the move. */
   readonly elsewhere?: readonly KubernetesObject[] | undefined;
   /** The objects as they are edited there before the move back. */
@@ -45,7 +51,7 @@ export interface Outcome {
   readonly warnings: readonly string[];
 }
 
-interface Run {
+interface Run extends Pick<Application, 'isWholeNamespace'> {
   readonly stage: Stage;
   readonly sites: readonly [Site, Site];
   readonly manifests: readonly KubernetesObject[];
@@ -80,9 +86,9 @@ function risksOf(review: { risks: readonly string[]; warnings: readonly string[]
   return review.risks;
 }
 
-const subjectOf = ({ stage, set, command }: Run) => ({
+const subjectOf = ({ stage, set, command, isWholeNamespace }: Run) => ({
   from: join(stage.directory, 'backups'),
-  set: `${set.kind.toLowerCase()}/db`,
+  set: isWholeNamespace ? `namespace/${namespace}` : `${set.kind.toLowerCase()}/db`,
   minReadyMs: 1,
   ...command.work,
 });
@@ -201,7 +207,7 @@ const membersOn = ({ pods }: Site): Pod[] =>
   pods.filter(({ metadata }) => metadata.namespace === namespace && /^db-\d$/.test(metadata.name!));
 
 /** Does what the servers would: each has a start time, and has since written a file of its kind. */
-async function runServers(site: Site, { empty }: Application): Promise<void> {
+async function runServers(site: Site, { empty, writesOnlyDump }: Application): Promise<void> {
   for (const pod of membersOn(site).filter(({ status }) => status?.phase === 'Running')) {
     const state = { running: { startedAt: '2020-01-01T00:00:00Z' } };
     const containerStatuses = pod.status?.containerStatuses?.map((status) => ({
@@ -214,6 +220,7 @@ async function runServers(site: Site, { empty }: Application): Promise<void> {
       const directory = await site.directoryOf(namespace, claim);
       const file = join(directory, pattern.replaceAll('*', 'a'));
       if (!existsSync(file)) writeFileSync(file, 'rows');
+      if (pattern === '*.rdb' && !writesOnlyDump) writeFileSync(join(directory, 'a.aof'), 'rows');
     }
   }
 }
@@ -235,12 +242,17 @@ export async function outcomesOf(
       const site = sites[column === 'move-back' ? 1 : 0];
       const edits = column === 'move-back' ? application.editedAbroad : undefined;
       for (const object of edits ?? []) await site.apply(placed(object));
+      if (column === 'in-place' && application.upgradedTo) {
+        const upgraded = structuredClone(application.manifests.find(isSet)!);
+        upgraded.spec!.template.spec!.containers[0]!.image = application.upgradedTo;
+        await site.apply(placed(upgraded));
+      }
       await stage.time.pass(2000);
       await runServers(site, application);
       const set = (await site.get(manifests.find(isSet)!)) as AnySet;
       await stage.command(column, optionsOf(site), async (command) => {
         const call: Column = COLUMNS[column];
-        const reasons = await call({ stage, sites, manifests, set, command }).catch(
+        const reasons = await call({ ...application, stage, sites, manifests, set, command }).catch(
           (error: unknown) => [errorMessage(error)],
         );
         outcomes.set(column, { refusal: reasons?.[0], warnings: command.warnings });

@@ -87,6 +87,11 @@ const ADDRESS: Expected = {
   text: /contains the original's address|^for a copy that cannot reach/,
   reason: 'Beside the original, the copy would use a host name of the original.',
 };
+const OWN_ADDRESSES: Expected = {
+  columns: ['isolated', 'new-namespace'],
+  text: /^the DNS names in namespace default become/,
+  reason: 'Its settings have a full name, which would lead the copy to the original.',
+};
 const guessed = (reason: string): Expected => ({
   columns: ['lint', 'scale', 'restart', 'delete-pod', 'in-place', 'refresh'],
   text: /^[^.]*probably/,
@@ -100,6 +105,16 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
   },
   'cache-pvc': { empty: /./, warnings: [LEFT_RUNNING, NEVER_SAVES] },
   'client-url': { warnings: [ADDRESS] },
+  'daily-tag': {
+    upgradedTo: 'example.com/notes:2027.1.1',
+    warnings: [
+      {
+        columns: ['in-place', 'refresh'],
+        text: /has example.com\/notes:20/,
+        reason: 'Any other image may have damaged the data.',
+      },
+    ],
+  },
   'dump-loop': { empty: /^dumps/ },
   'empty-replica': { empty: /-1$/, warnings: [ADDRESS] },
   'etcd-one': { warnings: [ADDRESS] },
@@ -159,6 +174,7 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
   'pull-secret': {
     elsewhere: differing('pull-secret', { stringData: { '.dockerconfigjson': '{"auths":{}}' } }),
   },
+  'redis-fixed-primary': { warnings: [ADDRESS, OWN_ADDRESSES] },
   'redis-own-image': { empty: /./ },
   'redis-rdb': { empty: /./ },
   symlink: { warnings: [guessed('Only a look at the PVC shows where the link leads.')] },
