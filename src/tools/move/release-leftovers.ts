@@ -1,5 +1,6 @@
 // What stays behind when the sets of a Helm release move: checks it before, and says afterwards how
 // to bring it along.
+import { fnv32 } from '../../core/api/meta/fnv.ts';
 import { helmUpgradeCommand, releaseRecordSelector } from '../../core/api/meta/helm-release.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { isSet } from '../../core/api/ordinal/any-set.ts';
@@ -61,32 +62,46 @@ export async function checkOtherWorkloads(request: MoveRequest): Promise<string[
   const foreign = foreignClaimsOf(source);
   const isThere = ({ claim }: ForeignClaim) => target.claims.some((pvc) => nameOf(pvc) === claim);
   const open = foreign.filter((one) => one.isInUse || !isThere(one));
-  if (open.length === 0) {
-    return foreign.map(
-      ({ claim, user }) =>
-        `the PVC ${claim} of ${user} is not moved; the existing one in ${request.to.name} is used as it is`,
-    );
-  }
-  const { from, to, name } = request;
+  if (open.length > 0) throw foreignClaimsError(request, open, { source, isThere });
+  return foreign.map(
+    ({ claim, user }) =>
+      `the PVC ${claim} of ${user} is not moved; the existing one in ${request.to.name} is used as it is`,
+  );
+}
+
+function foreignClaimsError(
+  { from, to, name }: MoveRequest,
+  open: readonly ForeignClaim[],
+  { source, isThere }: { source: ReleaseSide; isThere: (claim: ForeignClaim) => boolean },
+) {
   const at = ({ commandOptions = [] }: MoveCluster, { program, args }: Command) =>
     commandOf(program, ...args, ...commandOptions);
   const ordinal = (...args: string[]) => commandOf('ordinal', ...args, '-n', name.namespace);
   const stoppable = [...new Set(open.flatMap(({ workload }) => workload ?? []))];
   const others = new Set(open.filter(({ workload }) => !workload).map(({ user }) => user));
+  // The folder has to be new, because a restore prefers the backups of its own cluster.
+  const versions = source.own.map(({ metadata }) => `${metadata.uid}@${metadata.resourceVersion}`);
+  const folder = `./${name.name}-pvcs-${fnv32(versions.join()).toString(16)}`;
+  const writers = [...new Set(open.flatMap((one) => one.pods))].map((pod) => `pod/${pod}`);
+  const wait = ['wait', ...writers, '-n', name.namespace, '--for=delete', '--timeout=10m'];
+  const isOfOne = open.every(
+    ({ user }) => user === open[0]!.user && user.startsWith('deployment/'),
+  );
   const steps = [
     ...stoppable.map((workload) => at(from, switchCommandOf(workload, false))),
-    at(from, ordinal('backup', 'TARGET', `release/${name.name}`)),
+    ...(writers.length > 0 ? [at(from, commandOf('kubectl', ...wait))] : []),
+    at(from, ordinal('backup', folder, isOfOne ? open[0]!.user : `release/${name.name}`)),
     ...open.map((one) =>
       at(
         to,
-        ordinal('restore', 'TARGET', `pvc/${one.claim}`, ...(isThere(one) ? ['--in-place'] : [])),
+        ordinal('restore', folder, `pvc/${one.claim}`, ...(isThere(one) ? ['--in-place'] : [])),
       ),
     ),
   ];
   const first = others.size > 0 ? `stop the pods of ${[...others].join(', ')}. Then ` : '';
-  throw refusal(
+  return refusal(
     `only the volumes of sets are moved, and the Helm release ${name.name} has others: ${open.map(({ claim, user }) => `PVC ${claim} of ${user}`).join(', ')}`,
-    `${first}bring that data to ${to.name} with a backup in a folder or bucket TARGET, and run the move again:${commandLines(steps)}\n`,
+    `${first}bring that data to ${to.name} with a backup in a new folder, which then has the release's Secrets too, and run the move again:${commandLines(steps)}\n`,
   );
 }
 

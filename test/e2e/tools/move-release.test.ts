@@ -78,9 +78,7 @@ async function prepare(context: TestContext, helm: string) {
 }
 
 const commandsIn = (text: string) =>
-  (text.match(/^ +(kubectl|helm|\S*ordinal\S*|node) .*$/gm) ?? [])
-    .join('\n')
-    .replaceAll('TARGET', '$PWD/backups');
+  (text.match(/^ +(kubectl|helm|\S*ordinal\S*|node) .*$/gm) ?? []).join('\n');
 
 describeWithPods('ordinal move release/NAME', () => {
   test.for(['helm', 'helm3'])(

@@ -72,6 +72,8 @@ export interface ForeignClaim {
   /** Undefined for a user that Ordinal has no command to stop. */
   readonly workload?: KubernetesObject;
   readonly isInUse: boolean;
+  /** The pods that have it mounted, and are deleted when their workload stops. */
+  readonly pods: readonly string[];
 }
 
 /** The PVCs with data that the release uses, but none of its sets. */
@@ -103,9 +105,16 @@ export function foreignClaimsOf(side: ReleaseSide): ForeignClaim[] {
     const use = uses.find(({ names, owner }) => owner && names.includes(claim));
     if (!use || moved.has(claim) || pvc.status?.phase === 'Pending') return [];
     const workload = 'workload' in use ? use.owner : undefined;
-    const isInUse =
-      (!!workload && !isStopped(workload)) || running.some((pod) => claimsOf(pod).includes(claim));
-    return { claim, user: workloadWordOf(use.owner!), isInUse, ...(workload && { workload }) };
+    const users = running.filter((pod) => claimsOf(pod).includes(claim));
+    const isInUse = (!!workload && !isStopped(workload)) || users.length > 0;
+    const lasting = users.filter((pod) => controllerOf(pod)?.kind !== 'Job').map(nameOf);
+    return {
+      claim,
+      user: workloadWordOf(use.owner!),
+      isInUse,
+      pods: lasting,
+      ...(workload && { workload }),
+    };
   });
 }
 
