@@ -154,6 +154,7 @@ try {
   runProgram('restic.mjs');
   runProgram('restic.mjs', { words: ['--namespaces'] });
   runProgram('move.mjs');
+  runProgram('move-release.mjs');
   runProgram('move-memory.mjs');
   runProgram('memory.mjs');
   runProgram('ui.mjs');

@@ -1,4 +1,4 @@
-// A set whose members keep writing, and note their first and last moments in a folder of this machine.
+// A set whose members keep writing, and note their first and last moments in a local folder.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

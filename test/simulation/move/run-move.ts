@@ -1,5 +1,5 @@
 // One seed: a set or a release whose members write all the time is moved between two clusters, by
-// commands that are killed, frozen or interrupted at any request, and resume or turn back at random.
+// commands that are killed, frozen or interrupted at any request, and then resume or turn back.
 import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { semanticEqual } from '../../../src/core/api/meta/json-equal.ts';

@@ -110,7 +110,7 @@ function follow(situation: Situation, first: Peer): ReleaseStep {
   return endsMove(step) ? waitFor('all sets of the release have arrived', 'arrived') : { step };
 }
 
-/** The first set has stopped. Its `give` may be on its way, so this set never restarts by itself. */
+/** The first set has stopped. Its `give` may be on its way, so this set never restarts alone. */
 function awaitDecision({ view, goal, progress }: Situation, first: Peer): ReleaseStep {
   const { record } = view;
   if (goal !== otherSide(sideOf(record))) return waitFor(`${first.name} restarts`);
