@@ -67,21 +67,39 @@ async function shop(pod: PodSpec = { containers: [{ name: 'c', image: 'i' }] }) 
   return { metadata, copy, original, options, ofBackup: warnings.splice(0), warnings };
 }
 
-test('restoring a copy warns of objects that can reach the original, also in a dry run, and asks first', async () => {
-  const { metadata, copy, options, warnings } = await shop();
+test('restoring a copy names what it changes and what can reach the original, also in a dry run, and asks first', async () => {
+  const { copy, options, warnings } = await shop();
   await previewRestore(open(), options);
   const ofDryRun = warnings.splice(0);
-  const { namespace } = metadata;
-  expect(ofDryRun.join('\n')).toContain(`address web.${namespace}, db.${namespace}.svc`);
-  expect(ofDryRun.join('\n')).toMatch(/CronJob \S+ .* s3:\/\/bucket\/shop/);
-  expect(ofDryRun.join('\n')).toMatch(/Ingress \S+ has the original's host shop.example/);
+  expect(ofDryRun.join('\n')).toMatch(/in these objects: Secret web\..*spec.type=NodePort/s);
   expect(ofDryRun.join('\n')).not.toContain('hunter2');
   const declined = restore(open(), { ...options, confirm: async () => false });
   await expect(declined).rejects.toMatchObject({ code: 'ORD_RESTORE_DECLINED' });
   expect(warnings).toEqual(ofDryRun);
   expect(await cluster.get(namespaces, { name: copy.namespace })).toBeUndefined();
   await restore(open(), options);
+  expect(warnings.join('\n')).toMatch(/CronJob \S+ .* s3:\/\/bucket\/shop.*kubectl patch/);
+  expect(warnings.join('\n')).toMatch(/Ingress \S+ is not created .* host shop.example/);
+  expect((await cluster.get(cronJobs, copy))?.spec?.suspend).toBe(true);
+  expect(await cluster.get(ingresses, copy)).toBeUndefined();
+  expect(await addressesOf(copy)).toEqual([`web.${copy.namespace}`, `db.${copy.namespace}.svc`]);
+});
+
+async function addressesOf(name: { namespace: string; name: string }) {
+  const { api = '', url = '' } = (await cluster.get(secrets, name))?.data ?? {};
+  return [atob(api), new URL(atob(url)).hostname];
+}
+
+test('a copy that may reach the original keeps its route, its schedule and Services that it lacks', async () => {
+  const { metadata, copy, options, warnings } = await shop();
+  await restore(open(), { ...options, mayReachOriginal: true });
+  expect(warnings.join('\n')).toContain(`address db.${metadata.namespace}.svc`);
   expect((await cluster.get(cronJobs, copy))?.spec?.suspend).toBe(false);
+  expect(await cluster.get(ingresses, copy)).toBeDefined();
+  expect(await addressesOf(copy)).toEqual([
+    `web.${copy.namespace}`,
+    `db.${metadata.namespace}.svc`,
+  ]);
 });
 
 test('a restored backup CronJob gets a warning in another cluster, but not in the original one', async () => {
@@ -91,6 +109,8 @@ test('a restored backup CronJob gets a warning in another cluster, but not in th
   expect(warnings).toEqual([]);
   await restore(open(elsewhere), original);
   expect(warnings.join('\n')).toMatch(/CronJob .*s3:\/\/bucket\/shop.*--exclude-kind/s);
+  expect((await elsewhere.get(cronJobs, metadata))?.spec?.suspend).toBe(false);
+  expect(await elsewhere.get(ingresses, metadata)).toBeDefined();
 });
 
 test("a copy that could write to the original's files is refused while that exists", async () => {

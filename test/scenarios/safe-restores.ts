@@ -14,7 +14,13 @@ const probing = (script: string) => ({
 
 const restoring = ({ cluster, namespace, location, db }: Stage, ...options: string[]) =>
   cluster.api.tryOrdinal([
-    ...['restore', location, db.word, '-n', namespace.name, '--in-place', '--min-ready=2s'],
+    'restore',
+    location,
+    db.word,
+    '-n',
+    namespace.name,
+    '--in-place',
+    '--min-ready=2s',
     ...TIMEOUT,
     ...options,
   ]);

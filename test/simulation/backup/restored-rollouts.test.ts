@@ -44,7 +44,7 @@ async function beginSlowRollout(app: SmallApplication) {
     await onStart(pod);
     if (pod.metadata.name?.startsWith('db-')) await sleep(systemClock, 50_000);
   };
-  await app.site.patch(app.set, { spec: { template: templateOf('db:2') } });
+  await app.site.patch(app.set, { spec: { template: templateOf('db:1.1') } });
   await app.stage.time.pass(10_000);
 }
 
@@ -178,7 +178,7 @@ describe.skipIf(!hasGnuTar)('a rollout', () => {
 
   test.for([
     ['db:1', /^ok/, ['db:1 db:1', 'old']],
-    ['db:3', /^refused: .*healthy db-0/, ['db:2 db:3', 'new']],
+    ['db:1.1', /^refused: .*healthy db-0/, ['db:2 db:1.1', 'new']],
   ] as const)(
     "that crashes on converted data is finished by a restore only with the backup's template: %s",
     ([image, result, state]) =>

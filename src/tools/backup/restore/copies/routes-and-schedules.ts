@@ -28,7 +28,7 @@ export function withoutRouteOrSchedule(wanted: ObjectToRestore): ObjectToRestore
   if (ways.length === 0) return wanted;
   const field = SWITCHES[groupKindOf(object)];
   if (!field) return leftOut(ways, 'a location');
-  const spec = { ...(object as { spec?: object }).spec, [field]: true };
+  const suspended = { ...object, spec: { ...(object as { spec?: object }).spec, [field]: true } };
   const caveat = `it is suspended, because it ${ways.join(', and ')}. Give it a location of its own, and resume it with ${resumeAdvice(object, field)}`;
-  return { ...wanted, object: { ...object, ...{ spec } }, caveat };
+  return { ...wanted, object: suspended, caveat };
 }

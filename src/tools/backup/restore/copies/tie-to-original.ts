@@ -1,5 +1,5 @@
 // Decides whether the settings of members that depend on each other tie a new copy to the original.
-// Changing those settings would not do, because such members also keep the names in their data. Pure.
+// Other settings would not help, because such members may keep the names in their data too. Pure.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
@@ -24,7 +24,7 @@ export function tieToOriginal(
   if (!dependence) return undefined;
   const [from, to] = [namespaceOf(set), namespaceOf(copy)];
   const { used } = memberSettingsOf(set, stored);
-  // Under another name, not even a short name leads to the copy. Over a link, it may lead to either.
+  // Under another name, no short name leads to the copy. Over a link, it may lead to either set.
   if (nameOf(set) !== nameOf(copy) || from === to)
     return namesMember || namesOwnService(used, set) ? dependence : undefined;
   // The data of repmgr has the names, even if the settings take the namespace from a variable.

@@ -97,7 +97,8 @@ function asRunning(set: AnySet, pod: Pod): AnySet {
     if (namesakes.length === 0) return [];
     return namesakes.find(({ image }) => versionOf(image) === versionOf(running.image)) ?? running;
   });
-  return { ...set, spec: { ...set.spec!, overrides: [], template: { spec: { containers } } } };
+  const template = { spec: { ...pod.spec, containers, initContainers: [] } };
+  return { ...set, spec: { ...set.spec!, overrides: [], template } };
 }
 
 interface Replaced {
