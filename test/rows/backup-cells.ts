@@ -36,9 +36,7 @@ export const PARTIAL_EXIT_CODE = 3;
 
 /** A backup is partial if it lacks a known database. */
 function expectStored(set: StockSet, backup: Outcome): void {
-  // Redis is asked only if it mounts a PVC, and has no files that could be missed before it saves.
-  const { database, mountPath } = set.row;
-  const isComplete = set.isSound || database.isUnknown || (database.savesLate && !mountPath);
+  const isComplete = set.isSound || set.row.database.isUnknown;
   expect(backup.exitCode, 'the exit code').toBe(isComplete ? 0 : PARTIAL_EXIT_CODE);
 }
 

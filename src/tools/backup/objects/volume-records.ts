@@ -114,7 +114,7 @@ function placesIn(namespace: string, near: readonly KubernetesObject[]) {
   };
 }
 
-/** The scopes of the applications that the workloads and a PVC belong to, and of their namespace. */
+/** The scopes of the namespace, and of the applications that have the workloads and the PVC. */
 export function scopesOfUsers(
   namespace: string,
   users: readonly KubernetesObject[],

@@ -176,7 +176,7 @@ function lastVerified(backups: readonly DescribedBackup[]): Map<string, string |
 }
 
 /**
- * The verified backups of an application that the policy kept when the last one passed. Only another
+ * The verified backups of an application that the policy kept when the last one passed. Only a new
  * pass displaces them. A cluster verifies one namespace a day, so it cannot wait for that.
  */
 function keptSinceLastPass(backups: readonly DescribedBackup[], policy: RetentionPolicy) {

@@ -3,7 +3,6 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
-  nameOf,
   namespaceOf,
   uidOf,
   type KubernetesObject,
@@ -19,13 +18,7 @@ import { actionsOn, type PodWithDataOutside } from '../../../stops/plan/finding-
 import { readDataOutside } from '../../../stops/read-databases.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
-import {
-  byNamespace,
-  claimUsers,
-  namedClaims,
-  podsUsing,
-  type ClaimUser,
-} from '../../objects/claim-users.ts';
+import { byNamespace, claimUsers, podsUsing, type ClaimUser } from '../../objects/claim-users.ts';
 import { knownObjectsOf } from '../../objects/known-objects.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { hookOf, type BackupHooks } from '../hooks/plan-hooks.ts';
@@ -49,10 +42,10 @@ export interface ExaminedDatabases {
   /** Whether a stop may put the first file on the user's PVCs, and is not known to lose data. */
   mayWriteOnStop(user: ClaimUser, pod: Pod): Promise<boolean>;
   /**
-   * Has each Redis on the user's PVCs save. Call it before the hooks. Returns false if one still
-   * has keys only in memory, so that it must not be stopped.
+   * Has each Redis on these PVCs of one namespace save. Call it before the hooks. Returns false if
+   * one still has keys only in memory, so that it must not be stopped.
    */
-  saveKeys(user: ClaimUser, copy?: { readonly stopsPods: boolean }): Promise<boolean>;
+  saveKeys(users: readonly ClaimUser[], copy?: { readonly stopsPods: boolean }): Promise<boolean>;
   readonly keys: Pick<UnsavedKeys, 'mayMissSignal' | 'shutDownLate'>;
   /** Call it whenever PVCs are read. */
   onCopy(user: ClaimUser, method: CopyMethod): void;
@@ -78,6 +71,7 @@ export async function examineDatabases(
   const unstored = await unstoredDatabases(cluster, { objects, known }, work);
   const copies = new Map<string, CopiedUser>();
   const keys = new UnsavedKeys(cluster, work);
+  const redisPodsOf = redisPodFinder(cluster, objects);
   const findingOf = async (pod: Pod) => {
     const findings = (await readDataOutside(cluster.client, [pod]))
       .map((finding) => ({ ...finding, look: looks.get(serverKey(finding)) }))
@@ -100,11 +94,11 @@ export async function examineDatabases(
     mayWriteOnStop: async (user, pod) =>
       mayWriteOnStop(describe(user, pod)) && !(await findingOf(pod)),
     keys,
-    async saveKeys(user, { stopsPods } = { stopsPods: false }) {
+    async saveKeys(users, { stopsPods } = { stopsPods: false }) {
       // A pod that is stopped for its copy does not run the hooks in its annotations.
       const hooks = stopsPods ? { ...subject.hooks, ignoreHookAnnotations: true } : subject.hooks;
       let isSaved = true;
-      for (const pod of await podsWithRedis(cluster, user, objects)) {
+      for (const { user, pod } of await redisPodsOf(users)) {
         const running = {
           ...describe(user, pod),
           hasHook: hookOf(pod, 'before', hooks) !== undefined,
@@ -132,23 +126,20 @@ export async function examineDatabases(
   };
 }
 
-/** Several pods may use one PVC. They are listed only if one of them may be a Redis. */
-async function podsWithRedis(
-  { client }: OpenCluster,
-  { member, claims }: ClaimUser,
-  objects: readonly KubernetesObject[],
-): Promise<Pod[]> {
-  const namespace = namespaceOf(claims[0]!);
-  const hasRedis = (spec: Pod['spec']) =>
-    serversOfPod(spec ?? {}).some(({ database }) => database.persistence);
-  const isUser = (object: KubernetesObject) => {
-    const template = namespaceOf(object) === namespace ? podTemplateOf(object) : undefined;
-    const names = template && namedClaims(template);
-    return claims.some((claim) => names?.has(nameOf(claim))) && hasRedis(template?.spec);
+const hasRedis = (spec: Pod['spec']) =>
+  serversOfPod(spec ?? {}).some(({ database }) => database.persistence);
+
+/** Several pods may use one PVC. They are listed only in the namespaces that have a Redis. */
+function redisPodFinder({ client }: OpenCluster, objects: readonly KubernetesObject[]) {
+  const workloads = objects.filter((object) => hasRedis(podTemplateOf(object)?.spec));
+  const namespaces = new Set(workloads.map(namespaceOf));
+  return async (users: readonly ClaimUser[]) => {
+    const namespace = namespaceOf(users[0]!.claims[0]!);
+    if (!namespaces.has(namespace) && !users.some(({ member }) => hasRedis(member.pod?.spec)))
+      return [];
+    const pods = (await listPods(client, namespace)).filter(({ spec }) => hasRedis(spec));
+    return users.flatMap((user) => podsUsing(user.claims, pods).map((pod) => ({ user, pod })));
   };
-  if (!hasRedis(member.pod?.spec) && !hasRedis(member.template.spec) && !objects.some(isUser))
-    return [];
-  return podsUsing(claims, await listPods(client, namespace)).filter(({ spec }) => hasRedis(spec));
 }
 
 const asCertain = <T extends PodWithDataOutside>(finding: T): T => ({

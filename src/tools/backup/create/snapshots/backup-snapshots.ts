@@ -79,7 +79,7 @@ export async function backUpFromSnapshots(
   const [first] = users.map((user) => snapshotReaderRequest(cluster, user, output.volumes.helper));
   if (!first) return undefined;
   const plan = await planSnapshots(client, claimGroups(claims, objects));
-  for (const user of users) await databases.saveKeys(user);
+  await databases.saveKeys(users);
   const omitsUnchangedSince = mayOmit ? await omissionCutoff(claims, output.earlier) : undefined;
   const template = await planHelper(client, first, work);
   // This Job has no pod. It owns the snapshots, which outlive the helpers of single members.

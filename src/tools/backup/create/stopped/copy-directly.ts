@@ -167,7 +167,7 @@ export async function copyWhileInUse(
 ): Promise<void> {
   const { claims, output, hooks } = copying;
   const isInUse = await warnOfWriters(cluster, copying, work);
-  await copying.databases.saveKeys(copying);
+  await copying.databases.saveKeys([copying]);
   copying.databases.onCopy(copying, 'running');
   await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
     await checkExclusions(helper, copying, work);
@@ -210,7 +210,7 @@ export async function copyIfUnchanged(
     return await withHooks(cluster, { claims, hooks, work }, () => writeWatched(helper));
   };
   const request = readerOf(cluster, copying);
-  await copying.databases.saveKeys(copying);
+  await copying.databases.saveKeys([copying]);
   let isCopied = false;
   await trySecondMount(claims, async () => {
     isCopied = await withHelper(cluster, { request, work }, copyLive);

@@ -180,7 +180,7 @@ async function stopUnlessEmpty(
   work: OperationContext,
 ): Promise<void> {
   const { databases, stoppable, output, claims } = copying;
-  const saveKeys = () => databases.saveKeys(copying, { stopsPods: true });
+  const saveKeys = () => databases.saveKeys([copying], { stopsPods: true });
   if (!(await saveKeys())) return await copyWhileInUse(cluster, copying, work);
   const lastChecks: LastChecks = {
     async copyWithoutStop(helper) {

@@ -70,12 +70,7 @@ export async function previousData(
   // `find` runs after the attempt, which may have succeeded although its signal was aborted.
   const { signal } = operationContextOf(options);
   const { place } = await openLocation(target, options.environment ?? {}, { ...work, signal });
-  if (!place.engine && !backup.info.recipients && !members.every(({ unfinished }) => unfinished)) {
-    // The replaced data of a backup file goes into a folder beside it.
-    const isBeside = options.previousTo === undefined && !isRemote(target);
-    const beside = isBeside ? (await openLocation(options.from, {})).place : place;
-    await refuseClearText(cluster, { place: beside, subject });
-  }
+  if (!place.engine && !backup.info.recipients) await refuseClearText(cluster, replaced, place);
   let saved: string | undefined;
   return {
     record,
@@ -133,8 +128,13 @@ export async function previousData(
 /** The replaced data is encrypted like the restored backup, which may be from before the keys. */
 async function refuseClearText(
   { client }: OpenCluster,
-  { place, subject }: { place: BackupLocation; subject: SetName },
+  { options, members, subject }: Replaced,
+  target: BackupLocation,
 ): Promise<void> {
+  if (members.every(({ unfinished }) => unfinished)) return;
+  // The replaced data of a backup file goes into a folder beside it.
+  const isLocalSource = options.previousTo === undefined && !isRemote(options.from);
+  const place = isLocalSource ? (await openLocation(options.from, {})).place : target;
   const last = await lastBackupIfEncrypted(place, {
     scope: scopeName(setKeyOf(subject)),
     names: await place.list(),

@@ -5,7 +5,7 @@ import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
 
-/** What the command of a wait prints whenever it finds the server not started, or still recovering. */
+/** What the command of a wait prints while the server has not started, or still recovers. */
 export const STILL_RECOVERING = 'ordinal: still recovering';
 /** What it prints if it cannot tell, because it can read no file of a running server. */
 export const NO_SERVER_FOUND = 'ordinal: no server found';

@@ -66,7 +66,7 @@ export interface ServerProcess {
 
 export interface ContainerLook {
   readonly sources: SettingSources;
-  /** The servers without Sentinels. */
+  /** The servers, without Sentinels and the children that write dumps. */
   readonly servers: readonly ServerProcess[];
   /** For each mount path of a PVC, the path that a program sees after it has entered it. */
   readonly realMounts: ReadonlyMap<string, string>;
@@ -130,8 +130,13 @@ function processOf(text: string): ServerProcess {
   };
 }
 
+/** The title shows a server even if its program has another name. */
+const SERVER =
+  /^\S*(redis|valkey|keydb)[\w-]*-server(\s|$)|^\S+ (\S*:\d+|unixsocket:\S+)( \[cluster\])? *$/;
+
 const isServer = ({ words }: ServerProcess) =>
-  /^\S*(redis|valkey|keydb)[\w-]*-server(\s|$)/.test(words[0] ?? '') &&
+  SERVER.test(words[0] ?? '') &&
+  !/^\w+-(rdb|aof|module)-/.test(words[0] ?? '') &&
   !/\[sentinel\]|--sentinel\b/.test(words.join(' '));
 
 /** Adds the files at `paths`, and all files that the sources name directly or through others. */

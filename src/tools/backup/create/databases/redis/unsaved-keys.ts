@@ -14,13 +14,13 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../../core/volume-copy/operation-context.ts';
+import { ownDisksOf } from '../../../../catalog/plan/data/data-directories.ts';
 import {
   keepsWritesInMemory,
   mustHaveFiles,
   neverSaves,
 } from '../../../../catalog/plan/data/persistence.ts';
 import type { DatabaseContainer } from '../../../../catalog/plan/data/servers.ts';
-import { mountedClaimsOf } from '../../../../catalog/plan/data/workload.ts';
 import { containerStatusOf } from '../../../../stops/plan/lost-data.ts';
 import type { LeftOutItem } from '../../../format/backup-format.ts';
 import { missingData } from '../../../format/partial.ts';
@@ -59,12 +59,13 @@ export class UnsavedKeys {
     this.#work = work;
   }
 
-  /** Saves one server at a time. Returns false if the backup lacks keys, so the pod must not stop. */
+  /** Saves one server at a time. Returns false if keys are left, so the pod must not stop. */
   async save(running: RunningPod): Promise<boolean> {
     const { pod } = running;
     let isSaved = true;
     for (const server of databaseServersOf(running)) {
-      const claims = running.claims.filter((one) => mountedClaimsOf(server).includes(nameOf(one)));
+      const own = ownDisksOf(server).flatMap((disk) => disk.claims);
+      const claims = running.claims.filter((claim) => own.includes(nameOf(claim)));
       const isRunning = containerStatusOf(pod, server.container)?.state?.running !== undefined;
       if (!server.database.persistence || !isRunning || claims.length === 0) continue;
       const key = `${keyOf(pod)} ${server.container.name} ${claims.map(nameOf).join()}`;
