@@ -30,6 +30,7 @@ import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { checkTools } from '../../core/volume-copy/volume-archive.ts';
 import { type WritablePath, writable } from '../../core/volume-guard/plan/reason.ts';
 import { runHook } from '../../core/workload/run-hook.ts';
+import { pauseWrites } from '../backup/create/databases/redis/pause-writes.ts';
 import { mountRequestsOf } from '../backup/objects/claim-users.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
 import { warnOfEmptyVolumes } from '../stops/find-any-file.ts';
@@ -100,6 +101,7 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
     },
     hasOwnFiles: (site, search) => hasOwnFilesOnPvc(clusterOf(site), search, options),
     findStrayDatabases: (site, members) => findStrayDatabases(clusterOf(site), members, options),
+    pauseWrites: (site, pod) => pauseWrites(clusterOf(site), pod, options),
     open: (order) => openCopy(order, { ...options, requests: requestsOf(order) }),
     runHook: (site, run) => runHook(clusterOf(site).connection, run, signal),
   };

@@ -1,6 +1,6 @@
 // Moves a set in a loop: read both clusters, then take one step. A set of a Helm release that moves
 // as a whole also reads the records of the other sets, which may hold a step back.
-import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isConflict, isForbidden, isInvalid } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -91,6 +91,8 @@ export class Mover {
   #waiter: MovePoller;
   /** The UIDs of the sets that were seen with this command's mover ID. */
   readonly #taken = new Set<string>();
+  /** The UIDs of the pods whose writes were paused. */
+  readonly #paused = new Set<string>();
   #isFenced = false;
   #handedOver: { uid: string; atMs: number } | undefined;
   #copyFailures = 0;
@@ -286,6 +288,7 @@ export class Mover {
         // unschedulable, kube-scheduler would take five minutes to retry.
         if (hasRequiredAntiAffinity(view[step.side].set)) await carrier.close();
       } else carrier.doubt();
+      await this.#pauseWrites(sites[step.side], view[step.side].pods, view.record);
     }
     if ('warning' in step && step.warning) this.#options.warn(step.warning);
     if (step.type === 'end') await finishMove(sites, view);
@@ -304,6 +307,18 @@ export class Mover {
       await patchSet(sites.away, view.away.set, { body, subresource: 'status' });
     } else if (step.type === 'delete-pod') await deletePod(sites[step.side], step.pod);
     else if ('record' in step) await this.#write(sites, view, step);
+  }
+
+  /** Comes after the stop of the Sentinels, which would take a paused primary for a failed one. */
+  async #pauseWrites(site: MoveCluster, members: readonly Pod[], { release, stopped }: MoveRecord) {
+    if (!stopped || !release?.sentinelsStopFirst || this.#options.signal.aborted) return;
+    const running = members.filter(
+      (pod) => pod.status?.phase === 'Running' && !this.#paused.has(uidOf(pod)),
+    );
+    await Promise.all(
+      running.map(async (pod) => this.#options.operations.pauseWrites?.(site, pod)),
+    );
+    for (const pod of running) this.#paused.add(uidOf(pod));
   }
 
   async #createPlaceholder(

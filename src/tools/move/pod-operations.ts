@@ -58,6 +58,8 @@ export interface PodOperations {
   hasOwnFiles(site: MoveCluster, search: FileSearch): Promise<boolean>;
   /** Looks into the pods whose PVCs are empty, for database files that a stop would erase. */
   findStrayDatabases?(site: MoveCluster, pods: readonly Pod[]): Promise<readonly Obstacle[]>;
+  /** Lets the replicas of a Redis primary in this pod get its last write, before all stop. */
+  pauseWrites?(site: MoveCluster, pod: Pod): Promise<void>;
   /** Nothing is written before the first pass. */
   open(order: CopyRequest): Promise<VolumeCopySession>;
   /** Throws with the hook's output if it fails. */
