@@ -110,6 +110,15 @@ describe.skipIf(!hasGnuTar)('a restore in place of Galera', () => {
       expect(await app.restore({ ...IN_PLACE, from })).toMatch(WITH_STEP);
     }));
 
+  test('only gets the step if it resumes a killed restore', () =>
+    play(async (app) => {
+      await backUpGalera(app, 0);
+      const interruption = { type: 'kill', step: /^after DELETE .*pods\/db-\d/ } as const;
+      const agreed = { ...IN_PLACE, allowDataLoss: true };
+      expect(await app.restore(agreed, { interruption })).toBe('killed');
+      expect(await app.restore(IN_PLACE)).toMatch(WITH_STEP);
+    }));
+
   test('only gets the step if the cluster is down', () =>
     play(async (app) => {
       await backUpGalera(app, 0);
