@@ -109,7 +109,7 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
     upgradedTo: 'example.com/notes:2027.1.1',
     warnings: [
       {
-        columns: ['in-place', 'refresh'],
+        columns: ['in-place'],
         text: /has example.com\/notes:20/,
         reason: 'Any other image may have damaged the data.',
       },

@@ -270,9 +270,21 @@ describe.skipIf(!hasGnuTar)('a backup of Redis', () => {
       );
     }));
 
+  test('does not stop a server that would forget its keys', () =>
+    play(async (app) => {
+      const env = [{ name: 'PRETEND', value: 'locked' }];
+      await app.start(running('redis:7', { args: ['--save', ''], env }));
+      await app.write('older keys', 'dump.rdb');
+      const uid = await uidOfPod(app);
+      expect(await backUp(app, STOPPING)).toMatch(/^ok: warning: Redis.*no save points/);
+      expect(await uidOfPod(app)).toBe(uid);
+    }));
+
   test.for(['full', 'locked'])('is partial, and does not stop a server that is %s', (value) =>
     play(async (app) => {
-      await app.start(running('redis:7', { env: [{ name: 'PRETEND', value }] }));
+      await app.start(
+        running('redis:7', { command: ['/start.sh'], env: [{ name: 'PRETEND', value }] }),
+      );
       await app.write('keys', 'dump.rdb');
       const uid = await uidOfPod(app);
       expect(await lacking(app, STOPPING)).toEqual(['the latest writes of PVC default/data-db-0']);

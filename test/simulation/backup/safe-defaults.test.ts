@@ -12,6 +12,7 @@ import {
   hasGnuTar,
   play,
   refusalWith,
+  type Faults,
   type SmallApplication,
 } from './small-application.ts';
 
@@ -88,8 +89,9 @@ describe.skipIf(!hasGnuTar)('by default', () => {
       expect((await specOf(app, 'dns', 'copy')).clusterIP).not.toBe(fixed.clusterIP);
       await app.remove(...services);
       const created: string[] = [];
-      const admit = ({ method, path, body }) => {
-        if (method === 'POST' && path.endsWith('/services')) created.push(body.metadata.name);
+      const admit: Faults['admit'] = ({ method, path, body }) => {
+        if (method === 'POST' && path.endsWith('/services'))
+          created.push((body as Service).metadata.name!);
       };
       expect(await app.restore(NAMESPACE, { admit })).not.toMatch(/has a new/);
       expect([await specOf(app, 'dns'), created]).toMatchObject([fixed, ['dns', 'a']]);

@@ -142,8 +142,10 @@ function refuseOtherNamespace(scope: string, options: OpenBackupOptions): void {
   if (scope !== 'all' && namespaceIn(scope) === typed) return;
   const content = scope === 'all' ? 'the whole cluster' : `namespace ${namespaceIn(scope)}`;
   const message = `-n ${typed} does not select a namespace by itself, and the backup is of ${content}`;
-  const whole = scope === 'all' ? 'add --all-namespaces' : 'omit -n';
-  const action = `add namespace/${typed}, or an application such as sts/web; for all that the backup contains, ${whole}`;
+  const action =
+    scope === 'all'
+      ? `add namespace/${typed} or an application such as sts/web, or --all-namespaces for the whole cluster`
+      : `omit -n to use that backup, or add what you want of namespace ${typed}, such as sts/web`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 

@@ -60,7 +60,7 @@ export function lastBackup(
   const isPassedOver = (backup: DescribedBackup) => hasFailed(backup) || isCutShort(backup.info);
   const last = eligible.findLast((backup) => !isPassedOver(backup) && isAlike(backup));
   if (!last) throw isCutShort(newest.info) ? onlyCutShort(newest) : allFailed(newest);
-  const complete = eligible.findLast(isUsableBackup);
+  const complete = eligible.filter(isAlike).findLast(isUsableBackup);
   if (!last.info) throw unreadable(last, complete);
   const newer = backups.slice(backups.indexOf(last) + 1).filter(isAlike);
   const warnings = newer

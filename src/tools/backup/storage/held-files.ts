@@ -29,7 +29,7 @@ export function fileLocationWithHolds(path: string, nowMs: () => number): Backup
       const content = await main.read(backup, file);
       if (content) await heldLocation(backup).amend(backup, file, content);
     }
-    warn?.(`the backup ${backup} is not replaced, but kept as ${pathOf(backup)}`);
+    warn?.(`the earlier backup ${backup} is now in ${pathOf(backup)}`);
   };
   return {
     async list() {

@@ -173,7 +173,10 @@ export async function copyOtherWorkload(
   await stopUnlessEmpty(cluster, { ...copying, stoppable }, work);
 }
 
-/** A pod also keeps running if its Redis has keys that it could not save. */
+/**
+ * A pod also keeps running if its Redis has keys that it could not save. One whose Redis never
+ * saves is stopped only if something else changes its files.
+ */
 async function stopUnlessEmpty(
   cluster: OpenCluster,
   copying: StoppingCopy,
@@ -182,6 +185,8 @@ async function stopUnlessEmpty(
   const { databases, stoppable, output, claims } = copying;
   const saveKeys = () => databases.saveKeys([copying], { stopsPods: true });
   if (!(await saveKeys())) return await copyWhileInUse(cluster, copying, work);
+  const isCache = databases.keys.forgetsKeys(stoppable.pods);
+  if (isCache && (await copyIfUnchanged(cluster, copying, work))) return;
   const lastChecks: LastChecks = {
     async copyWithoutStop(helper) {
       // Clients have kept writing while the helper pod started.

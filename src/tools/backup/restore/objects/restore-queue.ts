@@ -152,7 +152,9 @@ export class RestoreQueue {
       const other = withoutRefusedAddress(stages?.first ?? object, refusal);
       if (!other) throw error;
       await this.#createWithFreeAddresses(object, { first: other.service, finish: async () => {} });
-      this.#work.warn(`${titleOf(object)} has ${other.what}: ${refusal}`);
+      this.#work.warn(
+        `${titleOf(object)} has ${other.what}, because the cluster refused the stored value: ${refusal}`,
+      );
     });
   }
 }

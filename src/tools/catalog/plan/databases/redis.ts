@@ -80,7 +80,7 @@ export const REDIS = {
       },
     ],
     advice:
-      'Run `CONFIG SET appendonly yes` first, or a restart loses the data. Then set `appendonly yes`.',
+      'Run `CONFIG SET appendonly yes` first, or a restart loses the data. Then set `appendonly yes` in its arguments or its configuration file.',
   },
 } satisfies Database;
 

@@ -8,7 +8,7 @@ export type SaveOutcome =
   /** The volume has each key that the server had when it was asked. */
   | { readonly is: 'stored' }
   /** The server has neither save points nor an append-only file. */
-  | { readonly is: 'cache' }
+  | { readonly is: 'cache'; readonly hasKeys: boolean }
   /** The server has keys, and writes its files outside the PVCs. */
   | { readonly is: 'elsewhere' }
   /** `unasked`: it is not known whether a save is needed. `unsaved`: one is, and was not made. */
@@ -24,6 +24,8 @@ export interface Obstacle {
 export interface ServerFacts extends DiskLook {
   /** The fields of `INFO`. */
   readonly info: ReadonlyMap<string, string>;
+  /** The server writes one, and would read it at its next start. */
+  readonly hasAppendOnlyFile: boolean;
   /** Undefined if that is not known. */
   readonly hasSavePoints: boolean | undefined;
   readonly place: 'stored-pvc' | 'excluded' | 'no-pvc';
@@ -32,16 +34,14 @@ export interface ServerFacts extends DiskLook {
 /** For the header of a dump, and for the file system's own blocks. */
 const MARGIN_BYTES = 2 ** 16;
 
-export const hasAppendOnlyFile = (info: ServerFacts['info']) => info.get('aof_enabled') === '1';
-
 export function decideSave(facts: ServerFacts): SaveOutcome | 'save' {
-  const { info, hasSavePoints, place, freeBytes } = facts;
+  const { info, hasAppendOnlyFile, hasSavePoints, place, freeBytes } = facts;
   const hasKeys = [...info.keys()].some((name) => /^db\d+$/.test(name));
   if (place === 'excluded') return { is: 'skipped' };
-  const isCache = !hasAppendOnlyFile(info) && hasSavePoints === false;
+  const isCache = !hasAppendOnlyFile && hasSavePoints === false;
   if (place === 'no-pvc') return { is: hasKeys && !isCache ? 'elsewhere' : 'skipped' };
-  if (isCache) return { is: 'cache' };
-  if (hasAppendOnlyFile(info) || info.get('loading') === '1') return { is: 'stored' };
+  if (isCache) return { is: 'cache', hasKeys };
+  if (hasAppendOnlyFile || info.get('loading') === '1') return { is: 'stored' };
   // A replica that has loaded its keys from the network counts no change, and has no dump.
   if (info.get('rdb_changes_since_last_save') === '0' && !(hasKeys && facts.lacksDump))
     return { is: 'stored' };

@@ -153,11 +153,18 @@ test.for<[string, Layout]>([
     'a password in an ACL file',
     {
       script: 'exec redis-server $SERVER --aclfile "$PWD/users.acl" --include "$PWD/a.conf"',
-      files: { 'users.acl': `user default off\nuser admin on >${WORD} ~* +@all\n`, 'a.conf': '' },
+      files: {
+        'users.acl': `user default off\nuser app on >a ~* +@all -@admin\nuser admin on >${WORD} ~* +@all\n`,
+        'a.conf': '',
+      },
       client: ['--user', 'admin', ...WORD_LOGIN],
     },
   ],
   ['a password that only REDISCLI_AUTH has', { ...LOCKED, env: { REDISCLI_AUTH: WORD } }],
+  [
+    'an append-only file that its next start would ignore',
+    { args: ['--appendonly', 'no'], later: ['config', 'set', 'appendonly', 'yes'] },
+  ],
   ['an outdated REDISCLI_AUTH', { env: { REDISCLI_AUTH: WORD } }],
   ['a disabled CONFIG', { args: NO_CONFIG }],
   ['a disabled CONFIG and save points', { args: [...NO_CONFIG, '--save', '900', '1'] }],
@@ -186,7 +193,15 @@ test.for<[string, Layout]>([
   ['an append-only file', { args: ['--appendonly', 'yes'] }],
   ['its dump excluded', { excluded: '/dump.rdb' }],
   ['an unknown password and a hook', { ...LOCKED, hasHook: true }],
-  ['an unknown password and an append-only file on its volume', { ...LOCKED, volumeHasAof: true }],
+  [
+    'an unknown password and an append-only file on its volume',
+    {
+      ...LOCKED,
+      script: 'exec redis-server a.conf $SERVER',
+      files: { 'a.conf': '' },
+      volumeHasAof: true,
+    },
+  ],
   ['an unknown password and `appendonly yes`', { ...LOCKED, args: ['--appendonly', 'yes'] }],
 ])('a Redis with %s is left alone', async ([, layout]) => {
   expect(await backUp(layout)).toEqual({ isSaved: false, reasons: '', warnings: [] });
@@ -209,6 +224,11 @@ test.for<[string, Layout]>([
 });
 
 test.for<[string, Layout, RegExp]>([
+  [
+    'an unknown password and an outdated append-only file',
+    { ...LOCKED, args: ['--appendonly', 'no'], volumeHasAof: true },
+    /could not be asked/,
+  ],
   ['an unknown password', LOCKED, /could not be asked.*REDISCLI_AUTH/],
   [
     'a disabled BGSAVE, even with a hook',

@@ -4,15 +4,10 @@ import { nameOf } from '../../../../../core/api/meta/object.ts';
 import { poll } from '../../../../../core/client/poll.ts';
 import { locateContainerPath } from '../../../../catalog/plan/data/data-directories.ts';
 import { isBelow } from '../../../../catalog/plan/data/data-paths.ts';
+import { keepsWritesInMemory } from '../../../../catalog/plan/data/persistence.ts';
 import { imageFamilyOf } from '../../../../catalog/plan/families.ts';
 import { excludedPaths } from '../../../format/exclusions.ts';
-import {
-  decideSave,
-  hasAppendOnlyFile,
-  type Obstacle,
-  type SaveOutcome,
-  type ServerFacts,
-} from './decide-save.ts';
+import { decideSave, type Obstacle, type SaveOutcome, type ServerFacts } from './decide-save.ts';
 import {
   lookAtContainer,
   lookAtDisk,
@@ -90,9 +85,11 @@ async function saveServer(request: SaveRequest, asked: AskedServer): Promise<Sav
     : await readSavePoints(request, session);
   const disk = await lookAtDisk(request, { directory, file, process, user: look.user });
   const place = placeOf(`${directory}/${file ?? ''}`, look, request);
-  const decision = decideSave({ info, hasSavePoints, place, ...disk });
+  // After `CONFIG SET` alone, a restarted or restored server ignores its append-only file.
+  const hasAppendOnlyFile = info.get('aof_enabled') === '1' && !keepsWritesInMemory(request.server);
+  const decision = decideSave({ info, hasAppendOnlyFile, hasSavePoints, place, ...disk });
   const outcome = decision === 'save' ? await save(session, request) : decision;
-  const mayMissSignal = outcome.is === 'stored' && !hasAppendOnlyFile(info) && process.pid !== 1;
+  const mayMissSignal = outcome.is === 'stored' && !hasAppendOnlyFile && process.pid !== 1;
   if (!mayMissSignal) return { outcome };
   return { outcome, shutDown: (signal) => session.send(['SHUTDOWN'], signal) };
 }
@@ -151,7 +148,9 @@ async function save(session: RedisSession, request: SaveRequest): Promise<SaveOu
       const remedy = 'It may refuse writes until a save succeeds, so see its log for the cause';
       return unsaved('its save has failed', remedy);
     }
-    return started ? { is: 'stored' } : unsaved('it refuses `BGSAVE`', 'Allow that command');
+    return started
+      ? { is: 'stored' }
+      : unsaved('it refuses `BGSAVE`', 'Let a user in its settings run that command');
   };
   const { last } = await poll(step, (outcome) => outcome !== undefined, request);
   return last ?? unsaved('its save has not finished in time', 'Raise --timeout');

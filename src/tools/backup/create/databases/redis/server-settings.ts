@@ -110,13 +110,17 @@ export const valuesOf = (option: string, sources: SettingSources) =>
     (value) => value !== '',
   );
 
+const SAVE_RULE = /^([+-](@(all|admin|dangerous|slow)|bgsave)|(all|no)commands)$/i;
+
 /** The arguments of `AUTH` that may work, the likeliest first. */
 export function loginsOf(sources: SettingSources): string[][] {
   const rules = wordsAfter(String.raw`(?:^[ \t]*|--)user[ \t]+`, allTextsOf(sources), '.+');
   const ofUsers = rules.flatMap((rule) => {
     const [user = '', ...flags] = (rule.match(new RegExp(CONFIG_WORD, 'g')) ?? []).map(unquoted);
     const password = flags.find((flag) => flag.startsWith('>'))?.slice(1);
-    const maySave = flags.some((flag) => /^(\+@(all|admin)|allcommands|\+bgsave)$/i.test(flag));
+    // Of the rules that concern BGSAVE, the last one counts.
+    const last = flags.findLast((flag) => SAVE_RULE.test(flag));
+    const maySave = last !== undefined && /^(\+|all)/i.test(last);
     return password && maySave && !flags.includes('off') ? [[user, password]] : [];
   });
   const ofVariables = [...sources.variables].flatMap(([name, value]) => {

@@ -41,6 +41,8 @@ interface SavedServer {
   readonly server: DatabaseContainer;
   readonly results: readonly SaveResult[];
   readonly missing: readonly LeftOutItem[];
+  /** It has keys, and saves none when it stops. */
+  readonly forgetsKeys: boolean;
   /** An empty PVC is no surprise: the server has no keys, or the backup has said what it lacks. */
   readonly explainsEmptiness: boolean;
 }
@@ -99,7 +101,8 @@ export class UnsavedKeys {
     const missing = outcomes.flatMap((outcome) => missingItemsOf(outcome, server, running));
     const isExplained = ({ is }: SaveOutcome) => is === 'stored' || is === 'unsaved';
     const explainsEmptiness = warns || outcomes.some(isExplained);
-    return { pod, server, results, missing, explainsEmptiness };
+    const forgetsKeys = outcomes.some((outcome) => outcome.is === 'cache' && outcome.hasKeys);
+    return { pod, server, results, missing, forgetsKeys, explainsEmptiness };
   }
 
   get missing(): LeftOutItem[] {
@@ -108,6 +111,11 @@ export class UnsavedKeys {
 
   explainsEmptiness(pod: Pod): boolean {
     return this.#of([pod]).some(({ explainsEmptiness }) => explainsEmptiness);
+  }
+
+  /** Whether a stop of these pods would erase the keys of a server without save points. */
+  forgetsKeys(pods: readonly Pod[]): boolean {
+    return this.#of(pods).some(({ forgetsKeys }) => forgetsKeys);
   }
 
   /** Whether a server of these pods may be killed without the save with which it usually stops. */
@@ -150,11 +158,14 @@ async function excused(
 ): Promise<SaveOutcome> {
   const skipped = { is: 'skipped' } as const;
   if (mustHaveFiles(server) || running.hasHook) return skipped;
-  if (neverSaves(server)) return keepsWritesInMemory(server) ? { is: 'cache' } : skipped;
+  if (neverSaves(server))
+    return keepsWritesInMemory(server) ? { is: 'cache', hasKeys: true } : skipped;
   // Other programs use the port and the directory of Redis too.
   const isGuess = server.recognizedBy === 'port' || server.recognizedBy === 'mount';
   if (isGuess && outcome.is === 'unasked' && outcome.isUnseen) return skipped;
-  return (await running.hasAppendOnlyFile(running.claims)) ? skipped : outcome;
+  // The file stays on the volume after the option has been turned off.
+  const hasFile = !keepsWritesInMemory(server) && (await running.hasAppendOnlyFile(running.claims));
+  return hasFile ? skipped : outcome;
 }
 
 function missingItemsOf(
