@@ -1,9 +1,9 @@
 // Unsound applications that a copy or a restore would harm.
 import { edited, PASSES, sentinelSet, type Twin } from './twin.ts';
 
-const galeraOf = (peers: string) =>
+const galeraOf = (peers: string, replicas = 2) =>
   edited('mariadb-galera-off', {
-    replicas: 2,
+    replicas,
     server: { args: [`--wsrep-cluster-address=gcomm://${peers}`] },
   });
 
@@ -40,6 +40,10 @@ export const RESTORE_TWINS: Readonly<Record<string, Twin>> = {
   },
   'a Galera cluster whose peers have short names': {
     manifests: galeraOf('db-0.db,db-1.db'),
+    refusals: { snapshot: PASSES, 'new-name': /could join/, 'new-namespace': PASSES },
+  },
+  'a single member of Galera that names itself': {
+    manifests: galeraOf('db-0.db', 1),
     refusals: { snapshot: PASSES, 'new-name': /could join/, 'new-namespace': PASSES },
   },
   'a Redis with an append-only file, whose backup has only a dump': {

@@ -3,6 +3,7 @@
 // each start, or have none.
 
 import { REPLICA_SET_OPTION } from './databases/mongodb.ts';
+import { GALERA_SETTING } from './databases/mysql.ts';
 
 export interface StoredPeers {
   /** What the messages call it, if that is not the name of the database. */
@@ -62,7 +63,7 @@ export const COORDINATORS: readonly (StoredPeers & { readonly title: string })[]
 
 /** What makes more of a member's host name than the address of a fixed primary, as a clause. */
 export const CLUSTER_SETTINGS: readonly (readonly [clause: string, sign: RegExp])[] = [
-  ['they form a Galera cluster', /gcomm:\/\/|GALERA_CLUSTER|wsrep[-_]cluster/i],
+  ['they form a Galera cluster', GALERA_SETTING],
   ['they form a replication group', /group[-_]replication/i],
   ['repmgr fails over between them', /repmgr/i],
   ['a failover manager runs beside them', /pg_autoctl|stolon-|\borchestrator\b|\bxenon\b/i],

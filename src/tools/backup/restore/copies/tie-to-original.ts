@@ -3,7 +3,9 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
+import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import { REDIS } from '../../../catalog/plan/databases/redis.ts';
+import { runsGalera } from '../../../catalog/plan/galera.ts';
 import { databasesOfSet, owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
 import { memberSettingsOf } from '../../../members/plan/member-settings.ts';
 import { membershipOf, type MembershipFacts } from '../../../members/plan/membership.ts';
@@ -19,11 +21,16 @@ export function tieToOriginal(
 ): string | undefined {
   const { set, hasSeveral, namesMember, coordination } = original;
   // Patroni and our own operators have their own rules.
-  if (!hasSeveral || owningDatabaseOf(set) || coordination) return undefined;
-  const dependence = original.dependence ?? sentinelClause(original, stored);
+  if (owningDatabaseOf(set) || coordination) return undefined;
+  const { used } = memberSettingsOf(set, stored);
+  // Even a single member of Galera joins whatever its settings name.
+  const joins = nameOf(set) !== nameOf(copy) && runsGalera(podWorkloadOf(set), used);
+  if (!hasSeveral && !joins) return undefined;
+  const dependence = hasSeveral
+    ? (original.dependence ?? sentinelClause(original, stored))
+    : 'they form a Galera cluster';
   if (!dependence) return undefined;
   const [from, to] = [namespaceOf(set), namespaceOf(copy)];
-  const { used } = memberSettingsOf(set, stored);
   // Under another name, no short name leads to the copy. Over a link, it may lead to either set.
   if (nameOf(set) !== nameOf(copy) || from === to)
     return namesMember || namesOwnService(used, set) ? dependence : undefined;
