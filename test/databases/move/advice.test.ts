@@ -56,7 +56,7 @@ test('a release moves past a quota, and returns with its new password', async ()
   expect(await succeeds(`${move} --dry-run`)).toContain(
     'StorageClass in two: local for data-web-0',
   );
-  expect(await succeeds(move)).toContain('A backup schedule stays behind in old');
+  expect(await succeeds(move)).not.toMatch(/schedule|other workloads/);
   const audit = await succeeds('ordinal audit -n shop');
   expect(audit).toContain('A move to another cluster has left this PVC');
   expect(audit).not.toContain('no-backup');
@@ -73,7 +73,10 @@ test('a release moves past a quota, and returns with its new password', async ()
   expect(await succeeds(`${move} --back --dry-run --allow-different-config`)).toContain('Warning:');
   const copying = await succeeds(commandsIn(refusal).join('\n'));
   expect(refusal + copying).not.toMatch(new RegExp(`second|${btoa('second')}`));
+  await succeeds(`kubectl --context two create cronjob nightly -n shop --image host \\
+    --schedule @yearly -- ordinal backup /backups sts/web`);
   const back = await succeeds(`${move} --back`);
+  expect(back).toContain('A backup schedule stays behind in two (CronJob shop/nightly)');
   expect(
     await old.kubectl('exec', 'web-0', '-n', 'shop', '--', 'printenv', 'PASSWORD', 'MOTD'),
   ).toBe('second\na: "two" <é>\n# b\n');
