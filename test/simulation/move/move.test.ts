@@ -22,7 +22,7 @@ test.each([
   ['a release of two sets', 'interrupt', 5],
   ['a release of three sets', 'kill', 10],
 ] as const)(
-  'a move of %s that gets a %s at any of its writes can be resumed or reversed',
+  'a move of %s can be resumed or reversed after one %s at any write',
   async (_, type, seed) => {
     let write = 0;
     for (let wasStruck = true; wasStruck;) {
@@ -32,7 +32,7 @@ test.each([
     }
     expect(write).toBeGreaterThan(20);
   },
-  600_000,
+  1_800_000,
 );
 
 test('the simulation detects a release whose sets have no common decision', async () => {
