@@ -36,13 +36,13 @@ async function partialBackup(set: StockSet): Promise<string> {
 }
 
 /**
- * Adds a key at a time over one connection until the server is gone. The client is in the server's
+ * Counts up a key until the server is gone. The client is in the server's
  * container, because a pod that is being deleted gets no new connections through its Service.
  */
 function keepWriting(set: StockSet, key: string): Promise<number> {
-  const loop = `redis-cli -e -r -1 -i 0.02 incr ${key} 2>&1 || true`;
+  const loop = `while redis-cli -e incr ${key}; do sleep 0.02; done`;
   const { cluster, name } = set.namespace;
-  const command = ['exec', MEMBER, '-n', name, '--', 'sh', '-c', `stdbuf -oL ${loop}`];
+  const command = ['exec', MEMBER, '-n', name, '--', 'sh', '-c', loop];
   return cluster.api
     .tryOrdinal(command)
     .then(({ stdout }) => Math.max(0, ...(stdout.match(/^\d+$/gm) ?? []).map(Number)));
@@ -77,7 +77,7 @@ export const REDIS_CELLS: Readonly<Record<string, Cell>> = {
   },
   async 'full-volume'(set) {
     const fill = `head -c 8000000 /dev/urandom | redis-cli -e -x set large
-      free=$(df -Pk /data | sed -n '$s/.* \\([0-9]*\\) *[0-9]*%.*/\\1/p')
+      free=$(df -k --output=avail /data | tail -n 1)
       fallocate -l $((free - 4000))KiB /data/filler`;
     await set.namespace.shell(MEMBER, `set -e; ${fill}`);
     // `backUp` writes and counts rows, which a server refuses after a failed save.

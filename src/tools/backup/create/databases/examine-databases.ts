@@ -31,7 +31,7 @@ import {
 } from './empty-volumes.ts';
 import { absenceText, absentByFinding, absentByMeasure } from './missing-databases.ts';
 import { hasAppendOnlyFile } from './redis/find-append-only-file.ts';
-import { UnsavedKeys } from './redis/unsaved-keys.ts';
+import { redisContainersOf, UnsavedKeys } from './redis/unsaved-keys.ts';
 import { lookInDirectory, unstoredDatabases } from './unstored-databases.ts';
 
 export interface ExaminedDatabases {
@@ -126,8 +126,7 @@ export async function examineDatabases(
   };
 }
 
-const hasRedis = (spec: Pod['spec']) =>
-  serversOfPod(spec ?? {}).some(({ database }) => database.persistence);
+const hasRedis = (spec: Pod['spec']) => redisContainersOf(spec).length > 0;
 
 /** Several pods may use one PVC. They are listed only in the namespaces that have a Redis. */
 function redisPodFinder({ client }: OpenCluster, objects: readonly KubernetesObject[]) {

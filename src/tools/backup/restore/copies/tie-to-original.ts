@@ -33,7 +33,9 @@ export function tieToOriginal(
   const [from, to] = [namespaceOf(set), namespaceOf(copy)];
   // Under another name, no short name leads to the copy. Over a link, it may lead to either set.
   if (nameOf(set) !== nameOf(copy) || from === to)
-    return namesMember || namesOwnService(used, set) ? dependence : undefined;
+    return namesMember || namesOwnService(used, set) || (joins && used.includes(`${nameOf(set)}-`))
+      ? dependence
+      : undefined;
   // The data of repmgr has the names, even if the settings take the namespace from a variable.
   if (/repmgr/i.test(used) && original.namesMembersIn(from)) return dependence;
   // A namespace from the downward API becomes the copy's. One that is spelled out does not.

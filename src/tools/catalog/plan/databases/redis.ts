@@ -47,7 +47,7 @@ export const REDIS = {
     name: 'redis',
     ports: [6379],
     portName: /^(tcp-)?(redis|valkey|keydb|dragonfly)(-tls)?$/,
-    command: /(^|[\s/])(redis|valkey|keydb)-server(\s|$)/,
+    command: /(^|[\s/])(redis|valkey|keydb)-server([\s;&|)]|$)/,
     portSetting: /^((REDIS|VALKEY|KEYDB)_(TLS_)?PORT(_NUMBER)?|(tls-)?port)$/,
     users: [''],
     syncSettings: 'appendonly yes and appendfsync always',

@@ -115,6 +115,10 @@ const LOCKED = { later: ['config', 'set', 'requirepass', WORD] };
 
 test.for<[string, Layout]>([
   ['defaults', {}],
+  [
+    'a script that also names a Sentinel',
+    { script: ': redis-server --sentinel; redis-server $SERVER; sleep 1' },
+  ],
   ['an unrelated hook', { hasHook: true }],
   ['a password as an argument', { args: ['--requirepass', PASSWORD], client: LOGIN }],
   [

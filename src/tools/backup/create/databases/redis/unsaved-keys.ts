@@ -1,5 +1,9 @@
 // What a backup does about the keys that Redis and its relatives have only in memory.
-import type { PersistentVolumeClaim, Pod } from '../../../../../core/api/generated/types.ts';
+import type {
+  PersistentVolumeClaim,
+  Pod,
+  PodSpec,
+} from '../../../../../core/api/generated/types.ts';
 import {
   isTerminating,
   keyOf,
@@ -14,18 +18,24 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../../core/volume-copy/operation-context.ts';
+import { databaseOf } from '../../../../catalog/plan/catalog.ts';
 import { ownDisksOf } from '../../../../catalog/plan/data/data-directories.ts';
 import {
   keepsWritesInMemory,
   mustHaveFiles,
   neverSaves,
 } from '../../../../catalog/plan/data/persistence.ts';
-import type { DatabaseContainer } from '../../../../catalog/plan/data/servers.ts';
+import {
+  serversOfPod,
+  type DatabaseContainer,
+  type Server,
+} from '../../../../catalog/plan/data/servers.ts';
+import { podWorkloadOf } from '../../../../catalog/plan/data/workload.ts';
 import { containerStatusOf } from '../../../../stops/plan/lost-data.ts';
 import type { LeftOutItem } from '../../../format/backup-format.ts';
 import { missingData } from '../../../format/partial.ts';
 import { EXCLUDE_ANNOTATION } from '../../../plan/excluded-claims.ts';
-import { databaseServersOf, type PodWithClaims } from '../empty-volumes.ts';
+import type { PodWithClaims } from '../empty-volumes.ts';
 import type { SaveOutcome } from './decide-save.ts';
 import { saveKeys, type SaveResult } from './save-keys.ts';
 
@@ -50,6 +60,20 @@ interface SavedServer {
 const DEFAULT_GRACE_SECONDS = 30;
 const FOR_A_CACHE = `If it is a cache, give the PVC the annotation ${EXCLUDE_ANNOTATION}=true`;
 
+/**
+ * A script may start the server beside a Sentinel or a client, so each container of such an image
+ * is looked at. Its processes show whether it has a server.
+ */
+export function redisContainersOf(spec: Partial<PodSpec> = {}): Server[] {
+  const servers = serversOfPod(spec);
+  const others = (spec.containers ?? []).flatMap((container): Server[] => {
+    const database = databaseOf(container);
+    const isServer = servers.some((server) => server.container === container);
+    return database && !isServer ? [{ container, database, recognizedBy: 'image' }] : [];
+  });
+  return [...servers, ...others].filter(({ database }) => database.persistence);
+}
+
 export class UnsavedKeys {
   readonly #cluster: OpenCluster;
   readonly #work: OperationContext;
@@ -65,11 +89,12 @@ export class UnsavedKeys {
   async save(running: RunningPod): Promise<boolean> {
     const { pod } = running;
     let isSaved = true;
-    for (const server of databaseServersOf(running)) {
+    for (const found of redisContainersOf(pod.spec)) {
+      const server = { ...found, workload: podWorkloadOf(pod), application: running.known };
       const own = ownDisksOf(server).flatMap((disk) => disk.claims);
       const claims = running.claims.filter((claim) => own.includes(nameOf(claim)));
       const isRunning = containerStatusOf(pod, server.container)?.state?.running !== undefined;
-      if (!server.database.persistence || !isRunning || claims.length === 0) continue;
+      if (!isRunning || claims.length === 0) continue;
       const key = `${keyOf(pod)} ${server.container.name} ${claims.map(nameOf).join()}`;
       const earlier = this.#servers.get(key);
       // Another attempt would only wait, or fail, once more.
@@ -157,12 +182,15 @@ async function excused(
   running: RunningPod,
 ): Promise<SaveOutcome> {
   const skipped = { is: 'skipped' } as const;
+  // Other programs use the port, the directory and the image of Redis too.
+  const isLikely = serversOfPod(server.workload.pod).some(
+    ({ container, recognizedBy }) =>
+      container === server.container && (recognizedBy === 'image' || recognizedBy === 'command'),
+  );
+  if (!isLikely && outcome.is === 'unasked' && outcome.isUnseen) return skipped;
   if (mustHaveFiles(server) || running.hasHook) return skipped;
   if (neverSaves(server))
     return keepsWritesInMemory(server) ? { is: 'cache', hasKeys: true } : skipped;
-  // Other programs use the port and the directory of Redis too.
-  const isGuess = server.recognizedBy === 'port' || server.recognizedBy === 'mount';
-  if (isGuess && outcome.is === 'unasked' && outcome.isUnseen) return skipped;
   // The file stays on the volume after the option has been turned off.
   const hasFile = !keepsWritesInMemory(server) && (await running.hasAppendOnlyFile(running.claims));
   return hasFile ? skipped : outcome;
