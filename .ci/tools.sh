@@ -94,7 +94,7 @@ install_helm3() {
 install_for_tests() {
   install_for_pods && install_for_containers &&
     debian docker-registry:docker-registry skopeo:skopeo umoci:umoci zstd:zstd age:age nginx:nginx-light \
-      fish:fish zsh:zsh chromium:chromium lua5.1:lua5.1 musl-gcc:musl-tools \
+      fish:fish zsh:zsh chromium:chromium lua5.1:lua5.1 musl-gcc:musl-tools sqlite3:sqlite3 \
       /usr/lib/python3/dist-packages/kubernetes:python3-kubernetes &&
     conda_program kustomize kustomize &&
     conda_program helmfile helmfile &&

@@ -55,7 +55,10 @@ function setUp(given: Partial<Container>[] = [{}], runtime = 'containerd') {
     write: (path: string, container?: string) => fs.writeFileSync(place(path, container), 'text'),
     sqlite: (path: string, container?: string, ...first: string[]) =>
       execFileSync('sqlite3', [place(path, container), ...first, 'create table notes (text)']),
-    async losses(cluster: Partial<OpenCluster> = { exec }, signal = new AbortController().signal) {
+    losses: async (
+      cluster: Partial<OpenCluster> = { exec },
+      signal = new AbortController().signal,
+    ) => {
       const found = await findStrayDatabases(cluster as OpenCluster, [pod], { signal });
       return found.map(({ message }) => message);
     },
