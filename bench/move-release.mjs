@@ -35,7 +35,7 @@ async function measure(servers) {
   for (let round = 0; round < ROUNDS; round++) {
     for (const [subject, members] of Object.entries(SUBJECTS)) {
       const args = [...moveWords(subject, servers), '--at-once', ...(round % 2 ? ['--back'] : [])];
-      const { status, stderr } = spawnSync(process.execPath, args);
+      const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
       if (status !== 0) throw new Error(`ordinal move: ${stderr}`);
       const moments = await Promise.all(members.map((pod) => noted(notes, pod, 2 * round + 3)));
       const [stops, starts] = [-2, -1].map((at) => moments.map((all) => all.at(at)));

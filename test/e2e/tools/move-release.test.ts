@@ -54,7 +54,9 @@ async function prepare(context: TestContext, helm: string) {
   writeFileSync(join(cwd, 'chart/Chart.yaml'), '{apiVersion: v2, name: shop, version: 1.0.0}');
   writeFileSync(join(cwd, 'chart/values.yaml'), '{limit: 100, web: 1}');
   const servers = ['old', 'next'].map((name) => new TestServer('--detach', '--name', name));
-  context.onTestFinished(async () => void (await Promise.all(servers.map((one) => one.dispose()))));
+  context.onTestFinished(async () => {
+    await Promise.all(servers.map((one) => one.dispose()));
+  });
   await Promise.all(servers.map((server) => server.start()));
   const files = servers.map(({ ready }, at) => {
     const file = join(cwd, `kubeconfig-${at}`);

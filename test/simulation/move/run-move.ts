@@ -73,10 +73,10 @@ const PATIENCE_MS = 600_000;
 export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
   await loadSchemaCompilers();
   const run = new Run(seed, bug);
-  const { read } = ReleaseParty.prototype;
+  const read = Object.getOwnPropertyDescriptor(ReleaseParty.prototype, 'read')!;
   // Each set then takes itself for the first, and has nobody to wait for.
   if (bug === 'decides-alone') ReleaseParty.prototype.read = async () => ({ followers: [] });
-  await run.play().finally(() => (ReleaseParty.prototype.read = read));
+  await run.play().finally(() => Object.defineProperty(ReleaseParty.prototype, 'read', read));
   return {
     violation: run.world.violation,
     trace: run.world.trace,
