@@ -28,6 +28,19 @@ export const RESTORE_TWINS: Readonly<Record<string, Twin>> = {
     isWholeNamespace: true,
     refusals: { snapshot: PASSES, isolated: PASSES, 'new-namespace': /Sentinel in .* watches/ },
   },
+  'a single Redis whose Sentinel has the namespace': {
+    manifests: [
+      ...edited('unrelated-sentinel', { replicas: 1 }).slice(0, -1),
+      sentinelSet('default'),
+    ],
+    isWholeNamespace: true,
+    refusals: {
+      snapshot: PASSES,
+      verify: /could join/,
+      isolated: PASSES,
+      'new-namespace': /Sentinel in .* watches/,
+    },
+  },
   'a Galera cluster whose peers have the namespace': {
     manifests: galeraOf('db-0.db.default.svc,db-1.db.default.svc'),
     refusals: {

@@ -48,16 +48,18 @@ const REDIS: PeerFacts = { stored: { ...REDIS_CLUSTER, isCertain: true }, opensU
 export const SENTINEL_SETTING =
   /sentinel\W+monitor\s|\.conf["']? +--sentinel\b|(redis|valkey|keydb)-(server +--sentinel\b|sentinel +\S*\.conf)/;
 
+export const SENTINEL = {
+  title: 'Sentinel',
+  when: SENTINEL_SETTING,
+  byPodIp: { unless: /announce-hostnames\W+yes/ },
+  file: /\/[\w./-]{0,200}(sentinel[\w.-]{0,50}\.conf\b|\.conf(?= +--sentinel\b))|(?<=-sentinel )\/[\w./-]+/g,
+  hasLossyFailover: true,
+  isCertain: true,
+} satisfies StoredPeers;
+
 /** These coordinate a database, often from a set of their own. Their settings identify them. */
 export const COORDINATORS: readonly (StoredPeers & { readonly title: string })[] = [
-  {
-    title: 'Sentinel',
-    when: SENTINEL_SETTING,
-    byPodIp: { unless: /announce-hostnames\W+yes/ },
-    file: /\/[\w./-]{0,200}sentinel[\w.-]{0,50}\.conf\b/g,
-    hasLossyFailover: true,
-    isCertain: true,
-  },
+  SENTINEL,
   { title: 'ClickHouse Keeper', when: /raft_configuration/ },
 ];
 

@@ -23,15 +23,23 @@ export const looksLikeSentinel = (object: KubernetesObject) =>
       /sentinel/.test([container.name, container.command, container.args].join()),
   );
 
+/** Lets the settings of any pod or workload be read like those of a set. */
+export const asSet = (object: KubernetesObject) =>
+  ({ ...object, spec: { template: { spec: podWorkloadOf(object).pod } } }) as AnySet;
+
+/** The hosts that the settings of a Sentinel tell it to monitor. */
+export const primariesIn = (settings: string) =>
+  [...settings.matchAll(/sentinel\W+monitor +\S+ +["']?([^\s"']+)/g)].map(([, host]) => host!);
+
 /** Undefined if the pod or workload runs no Sentinel. */
 export function sentinelSettingsOf(
   object: KubernetesObject,
   configs: readonly KubernetesObject[],
 ): string | undefined {
-  const workload = podWorkloadOf(object);
-  const asSet = { ...object, spec: { template: { spec: workload.pod } } } as AnySet;
-  const { used } = memberSettingsOf(asSet, configs);
-  return SENTINEL_SETTING.test(used) || allContainers(workload).some(isSentinel) ? used : undefined;
+  const { used } = memberSettingsOf(asSet(object), configs);
+  return SENTINEL_SETTING.test(used) || allContainers(podWorkloadOf(object)).some(isSentinel)
+    ? used
+    : undefined;
 }
 
 export interface Watcher {
@@ -70,9 +78,3 @@ export function watcherOf(
 }
 
 export const titleOfWatcher = ({ object }: Watcher) => `${object.kind} ${keyOf(object)}`;
-
-/** The pod or workload whose Sentinel may watch over the set, as `KIND NAMESPACE/NAME`. */
-export function sentinelOf(...question: Parameters<typeof watcherOf>): string | undefined {
-  const watcher = watcherOf(...question);
-  return watcher && titleOfWatcher(watcher);
-}

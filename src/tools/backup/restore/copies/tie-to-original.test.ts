@@ -6,7 +6,7 @@ import { tieToOriginal } from './tie-to-original.ts';
 
 const [SENTINEL] = buildApplication({
   image: 'redis:7',
-  command: ['sh', '-c', 'echo sentinel monitor main primary 6379 2 >s.conf; redis-sentinel s.conf'],
+  command: ['sh', '-c', 'echo sentinel monitor main db-0.db 6379 2 >s.conf; redis-sentinel s.conf'],
 });
 const WATCH = { ...SENTINEL, metadata: { namespace: 'shop', name: 'watch' } };
 
@@ -34,5 +34,7 @@ test.each<[string, boolean, Layout, AnySet['metadata'], AnySet?]>([
   const objects = buildApplication(layout);
   const stored = [...objects, ...(other ? [other] : [])];
   const copy = { ...objects[0], metadata };
-  expect(!!tieToOriginal(withMembership(objects[0], stored), { copy, stored })).toBe(isTied);
+  expect(
+    !!tieToOriginal(withMembership(objects[0], stored), { copy, stored, copied: stored }),
+  ).toBe(isTied);
 });

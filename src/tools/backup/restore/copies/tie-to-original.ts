@@ -1,55 +1,40 @@
 // Decides whether the settings of members that depend on each other tie a new copy to the original.
 // Other settings would not help, because such members may keep the names in their data too. Pure.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
-import { REDIS } from '../../../catalog/plan/databases/redis.ts';
 import { runsGalera } from '../../../catalog/plan/galera.ts';
-import { databasesOfSet, owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
+import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
+import { namesServiceIn } from '../../../members/plan/member-addresses.ts';
 import { memberSettingsOf } from '../../../members/plan/member-settings.ts';
-import { membershipOf, type MembershipFacts } from '../../../members/plan/membership.ts';
-import { sentinelOf } from '../../../members/plan/sentinels.ts';
-import { inNamespace } from '../../objects/renamed-objects.ts';
+import type { MembershipFacts } from '../../../members/plan/membership.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
+import { keepsShortNames, settingsInCopy, tieBySentinel, type Copying } from './tie-by-sentinel.ts';
 
 type Original = MembershipFacts & { readonly set: AnySet };
 
-/** Returns why the members depend on each other, as a clause. `stored` are the backup's objects. */
-export function tieToOriginal(
-  original: Original,
-  { copy, stored }: { readonly copy: AnySet; readonly stored: readonly KubernetesObject[] },
-): string | undefined {
-  const { set, hasSeveral, namesMember, coordination } = original;
+/** Returns a sentence about the original. */
+export function tieToOriginal(original: Original, copying: Copying): string | undefined {
+  const { set, dependence, coordination } = original;
   // Patroni and our own operators have their own rules.
   if (owningDatabaseOf(set) || coordination) return undefined;
-  const { used } = memberSettingsOf(set, stored);
+  const { used } = memberSettingsOf(set, copying.stored);
+  if (dependence && namesOriginal(original, used, copying))
+    return `the members of ${titleOf(set)} depend on each other (${dependence}), and their settings have the names of the original's members, which their data may hold too`;
   // Even a single member of Galera joins whatever its settings name.
-  const joins = nameOf(set) !== nameOf(copy) && runsGalera(podWorkloadOf(set), used);
-  if (!hasSeveral && !joins) return undefined;
-  const dependence = hasSeveral
-    ? (original.dependence ?? sentinelClause(original, stored))
-    : 'they form a Galera cluster';
-  if (!dependence) return undefined;
-  const [from, to] = [namespaceOf(set), namespaceOf(copy)];
-  // Under another name, no short name leads to the copy. Over a link, it may lead to either set.
-  if (nameOf(set) !== nameOf(copy) || from === to)
-    return namesMember || namesOwnService(used, set) || (joins && used.includes(`${nameOf(set)}-`))
-      ? dependence
-      : undefined;
-  // The data of repmgr has the names, even if the settings take the namespace from a variable.
-  if (/repmgr/i.test(used) && original.namesMembersIn(from)) return dependence;
-  // A namespace from the downward API becomes the copy's. One that is spelled out does not.
-  const near = stored.filter((object) => namespaceOf(object) === from);
-  const [moved, ...around] = inNamespace([set, ...near], to);
-  return membershipOf(moved as AnySet, around).namesMembersIn(from) ? dependence : undefined;
+  const isRenamed = nameOf(set) !== nameOf(copying.copy);
+  const namesItself = used.includes(`${nameOf(set)}-`) || namesOwnService(used, set);
+  if (!original.hasSeveral && isRenamed && namesItself && runsGalera(podWorkloadOf(set), used))
+    return `${titleOf(set)} runs Galera, and its settings have the name of the original's member`;
+  return tieBySentinel(set, copying);
 }
 
-function sentinelClause({ set, namesMember }: Original, stored: readonly KubernetesObject[]) {
-  const databases = databasesOfSet(set);
-  const isRedis = databases.some(({ protocol }) => protocol?.name === REDIS.protocol.name);
-  if (databases.length > 0 ? !isRedis : !namesMember) return undefined;
-  const sentinel = sentinelOf(set, stored.filter(podTemplateOf), stored);
-  return sentinel && `the Sentinel in ${sentinel} watches them`;
+function namesOriginal(original: Original, settings: string, copying: Copying): boolean {
+  const { set, namesMember } = original;
+  if (!keepsShortNames(set, copying.copy)) return namesMember || namesOwnService(settings, set);
+  // The data of repmgr has the names, even if the settings take the namespace from a variable.
+  const lasting = /repmgr/i.test(settings) ? settings : settingsInCopy(set, copying);
+  return namesServiceIn(lasting, set, namespaceOf(set));
 }
 
 /** The Service of a set resolves to its members, as in `gcomm://db`. */
