@@ -9,14 +9,16 @@ import { configMaps, deployments, secrets, statefulSets } from '../../core/api/r
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
+import { watcherOfPrimary } from './plan/companions.ts';
 import { runsRedis } from './plan/databases-of-set.ts';
 import { memberSettingsOf } from './plan/member-settings.ts';
 import { looksLikeSentinel, watcherOf, type Watcher } from './plan/sentinels.ts';
 import { servicesAmong } from './plan/service-hosts.ts';
 
 interface Surroundings {
-  /** The pods and the other objects in the namespace of the set. */
+  /** The pods, the sets and the other objects in the namespace of the set. */
   readonly pods: readonly Pod[];
+  readonly sets: readonly AnySet[];
   readonly objects: readonly KubernetesObject[];
 }
 
@@ -29,12 +31,14 @@ export async function findSentinel(
   if (!runsRedis(set, memberSettingsOf(set, near.objects).used)) return undefined;
   const beside = watcherOf(set, near.pods, near.objects);
   if (beside?.namesSet) return beside;
-  const workloads: KubernetesObject[] = [];
+  const everywhere: KubernetesObject[] = [];
   for (const kind of [statefulSets, deployments] as ResourceDefinition[]) {
     const list = await listAll(client.resource(kind), {}).catch(ignoring(isNotFoundOrForbidden));
-    const running = list?.items.filter((workload) => podWorkloadOf(workload).replicas > 0);
-    workloads.push(...(running?.filter(looksLikeSentinel) ?? []));
+    everywhere.push(...(list?.items ?? []));
   }
+  const workloads = everywhere.filter(
+    (workload) => podWorkloadOf(workload).replicas > 0 && looksLikeSentinel(workload),
+  );
   const configs: KubernetesObject[] = servicesAmong(near.objects);
   for (const workload of workloads) {
     const used = podReferences({ metadata: {}, spec: podWorkloadOf(workload).pod } as Pod);
@@ -51,5 +55,10 @@ export async function findSentinel(
     await read(secrets, used.secrets);
   }
   const far = watcherOf(set, workloads, configs);
-  return far?.namesSet ? far : (beside ?? far);
+  if (far?.namesSet) return far;
+  const around = {
+    workloads: [...near.sets, ...everywhere],
+    sentinels: [...near.pods, ...workloads],
+  };
+  return watcherOfPrimary(set, around, [...near.objects, ...configs]) ?? beside ?? far;
 }

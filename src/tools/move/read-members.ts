@@ -30,7 +30,7 @@ export async function readMembers(
 ): Promise<PreMoveState['members']> {
   const { objects, all, sets } = near;
   const { dependence, namesMember, electionRole, addresses } = membershipOf(set, objects);
-  const watcher = await findSentinel(site.client, set, { pods, objects: all });
+  const watcher = await findSentinel(site.client, set, { pods, sets, objects: all });
   const voterRole = voterRoleOf(set, objects);
   const guess =
     watcher && namesMember

@@ -12,6 +12,15 @@ const CLICKHOUSE_SHARDS =
   '<clickhouse><remote_servers><all><shard><replica><host>db-0.db</host></replica>' +
   '<replica><host>db-1.db</host></replica></shard></all></remote_servers></clickhouse>';
 
+/** The set `db` replicates from `pri`, which is all that the Sentinels name. */
+function replicasOfWatchedSet(namespace: string): KubernetesObject[] {
+  const others = JSON.stringify([...manifestsOf('redis-dir'), sentinelSet(namespace)]);
+  return [
+    ...edited('empty-replica', { server: shell('exec redis-server --replicaof pri-0.pri 6379') }),
+    ...JSON.parse(others.replaceAll(/\bdb\b/g, 'pri')),
+  ];
+}
+
 export const MOVE_TWINS: Readonly<Record<string, Twin>> = {
   'a Galera cluster': separated(
     edited('client-url', {
@@ -69,6 +78,14 @@ export const MOVE_TWINS: Readonly<Record<string, Twin>> = {
   'a single Redis that a separate Sentinel names': separated(
     [...manifestsOf('redis-dir'), sentinelSet('default')],
     /Sentinel in Pod default\/watch-0 watches over db/,
+  ),
+  'the replicas of a set that a separate Sentinel names': separated(
+    replicasOfWatchedSet('default'),
+    /Sentinel in Pod default\/watch-0 watches over db/,
+  ),
+  'the replicas of a set that a Sentinel in another namespace names': separated(
+    replicasOfWatchedSet('kube-public'),
+    /Sentinel in StatefulSet kube-public\/watch watches over db/,
   ),
   'a Sentinel that names only the Service of Redis': separated(
     edited('unrelated-sentinel', { config: { PRIMARY_HOST: 'db' } }),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Container } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { replicaSetsOf, voterRoleOf } from './companions.ts';
+import { replicaSetsOf, voterRoleOf, watcherOfPrimary } from './companions.ts';
 import { membershipOf } from './membership.ts';
 import { watcherOf } from './sentinels.ts';
 
@@ -85,4 +85,31 @@ test('a primary has the sets that replicate from it, and no client or other repl
     setOf('client', running('app', 'PRIMARY_HOST=db serve')),
   ];
   expect(replicaSetsOf(setOf('db', REDIS), others, SERVICES)).toEqual([others[0]]);
+});
+
+const replicaOf = (host: string) => running('redis:7', `redis-server --replicaof ${host} 6379`);
+
+test.each([
+  ['db-0.db.shop.svc.cluster.local', 'watch'],
+  ['writes', 'watch'],
+  ['middle-0.middle', 'watch'],
+  ['both-0.both', 'both'],
+  ['cache', undefined],
+  ['db-0.db.other', undefined],
+  ['read-0.read', undefined],
+  ['circle-0.circle', undefined],
+])('the replicas of %s are watched by the Sentinel in %s', (host, name) => {
+  const set = setOf('read', replicaOf(host));
+  const sentinels = [setOf('watch', sentinel('db-0.db'))];
+  const workloads = [
+    set,
+    setOf('db', REDIS),
+    setOf('cache', REDIS),
+    setOf('middle', replicaOf('db-0.db')),
+    setOf('circle', replicaOf('read-0.read')),
+    setOf('both', REDIS, sentinel('127.0.0.1')),
+    ...sentinels,
+  ];
+  const watcher = watcherOfPrimary(set, { workloads, sentinels }, SERVICES);
+  expect(watcher?.object.metadata.name).toBe(name);
 });
