@@ -1,7 +1,7 @@
 // What `ordinal move` prints at its end: where the members run, and what is left behind.
 import { helmReleaseOf, releaseNamespaceOf } from '../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,
   COPY_OF_ANNOTATION,
@@ -13,7 +13,7 @@ import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
 import { isUnexamined } from '../../core/volume-guard/plan/reason.ts';
 import type { MoveRequest } from '../../tools/move/move-state.ts';
-import { workloadWordOf } from '../../tools/move/plan/release-parts.ts';
+import { releaseMoveCommand, workloadWordOf } from '../../tools/move/plan/release-parts.ts';
 import type { SideView } from '../../tools/move/plan/view.ts';
 import type { Leftovers } from '../../tools/move/release-leftovers.ts';
 
@@ -46,7 +46,7 @@ export function finishedMoveText(
     `${arrived.map(nameOf).join(', ')} ${arrived.length > 1 ? 'run' : 'runs'} at ${to.name}\n`,
     leftovers ? leftoversText(request, leftovers, access) : '',
     left.length > 0
-      ? removalText(request, left, access.from) + releaseText(result, access.from)
+      ? removalText(request, left, access.from) + releaseText(request, result, access)
       : '',
     schedules.length > 0
       ? `A backup schedule stays behind in ${from.name} (CronJob ${schedules.join(', ')}), where it can no longer back this data up. Schedule backups in ${to.name}.\n`
@@ -94,18 +94,31 @@ function removalText(
   );
 }
 
-function releaseText({ left, beside }: MoveResult, access: ClusterOptions): string {
+function releaseText(
+  { from, isBack, moveOptions = [] }: MoveRequest,
+  { left, beside }: MoveResult,
+  access: ClusterAccess,
+): string {
   const { set } = left[0]!;
   const release = helmReleaseOf(set);
   if (release === undefined) return '';
+  const caution = `After that, an upgrade of the Helm release ${release} there would start a second, empty set. `;
+  const live = beside.filter(isSet);
+  if (live.length > 0) {
+    const options = [...moveOptions, ...(live.length > 1 ? ['--at-once'] : [])];
+    return (
+      `${caution}Do not uninstall the release yet, because it still has members in ${from.name} ` +
+      `(${live.map(workloadWordOf).join(', ')}). To move them first, run:\n` +
+      linesOf([releaseMoveCommand(set, options)], isBack ? access.to : access.from)
+    );
+  }
   const namespace = releaseNamespaceOf(set) ?? namespaceOf(set);
   const others =
     beside.length > 0
       ? `, with its other workloads (${beside.map(workloadWordOf).join(', ')}) and their PVCs`
       : '';
   return (
-    `After that, an upgrade of the Helm release ${release} there would start a second, empty set. ` +
-    `To remove the release there${others}, run:\n` +
-    linesOf([commandOf('helm', 'uninstall', release, '-n', namespace)], access)
+    `${caution}To remove the release there${others}, run:\n` +
+    linesOf([commandOf('helm', 'uninstall', release, '-n', namespace)], access.from)
   );
 }

@@ -1,12 +1,11 @@
 // What a move refuses, asks or warns of: separated members, and a configuration that differs.
-import { helmReleaseOf } from '../../../core/api/meta/helm-release.ts';
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { copyConfigLines, differenceText } from './configs.ts';
 import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
-import { isOfSameRelease } from './release-parts.ts';
+import { isOfSameRelease, releaseMoveCommand } from './release-parts.ts';
 
 export interface MoveConcern {
   readonly warning: string;
@@ -53,9 +52,8 @@ export function separationObstacle(
 }
 
 function releaseMoveOf({ source, target }: PreMoveState): string {
-  const release = `release/${helmReleaseOf(source.set)}`;
-  const place = ['-n', namespaceOf(source.set), ...(target.moveOptions ?? [])];
-  return quotedCommand('ordinal', 'move', release, ...place, '--at-once');
+  const { args } = releaseMoveCommand(source.set, [...(target.moveOptions ?? []), '--at-once']);
+  return quotedCommand('ordinal', ...args);
 }
 
 const BOND_HARM = 'a failover or an election between the two parts can lose acknowledged writes';

@@ -9,6 +9,7 @@ import {
 import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { annotationOf, PLACEHOLDER_FOR_ANNOTATION } from '../../../core/api/ordinal/move-record.ts';
+import { commandOf } from '../../../core/base/pure/command.ts';
 
 export const isOfSameRelease = (one: KubernetesObject, other: KubernetesObject) =>
   helmReleaseOf(one) !== undefined &&
@@ -31,3 +32,7 @@ export const workloadsBeside = (set: AnySet, workloads: readonly KubernetesObjec
 /** Such as `deployment/web`. */
 export const workloadWordOf = (workload: KubernetesObject) =>
   `${workload.kind.toLowerCase()}/${nameOf(workload)}`;
+
+/** The command that moves the release of the set. */
+export const releaseMoveCommand = (set: AnySet, options: readonly string[]) =>
+  commandOf('ordinal', 'move', `release/${helmReleaseOf(set)}`, '-n', namespaceOf(set), ...options);
