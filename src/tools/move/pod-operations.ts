@@ -55,7 +55,7 @@ export interface PodOperations {
    */
   tryOut(order: CopyRequest): Promise<void>;
   /** Whether the running database has its files on the PVCs. */
-  hasOwnFiles(site: MoveCluster, search: FileSearch): Promise<boolean>;
+  readonly hasOwnFiles: (site: MoveCluster, search: FileSearch) => Promise<boolean>;
   /** Looks into the pods whose PVCs are empty, for database files that a stop would erase. */
   findStrayDatabases?(site: MoveCluster, pods: readonly Pod[]): Promise<readonly Obstacle[]>;
   /** Lets the replicas of a Redis primary in this pod get its last write, before all stop. */
