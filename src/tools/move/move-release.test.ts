@@ -32,7 +32,10 @@ import { changeSet } from './site.ts';
 
 const namespace = 'default';
 const annotations = { [HELM_RELEASE_NAME]: 'shop', [HELM_RELEASE_NAMESPACE]: namespace };
-const operations = { checkAdmission: async () => {} } as unknown as PodOperations;
+const operations = {
+  checkAdmission: async () => {},
+  fence: async () => false,
+} as unknown as PodOperations;
 const nameFor = (name: string) => ({ kind: 'StatefulSet', namespace, name });
 
 function siteOf(context: string, seed: number) {
@@ -202,4 +205,14 @@ test('--back ends a move whose sets at the target were deleted, and removes the 
   };
   await moveRelease({ ...request, from: to, to: from, isBack: true }, options);
   expect(records()).toEqual([undefined, undefined]);
+});
+
+test('a wait that several sets share is reported once', async () => {
+  const { request, options, events, begin } = await twoSets();
+  await begin();
+  const clock = new ManualClock();
+  const ticks = setInterval(() => clock.advance(250), 1);
+  const moving = moveRelease(request, { ...options, clock }).finally(() => clearInterval(ticks));
+  await expect(moving).rejects.toThrow(/timed out/);
+  expect(events).toEqual([{ type: 'waits', what: 'the pods of an earlier copy are gone' }]);
 });

@@ -8,7 +8,7 @@ import { beginRelease, refuseWithoutConsent } from './begin-release.ts';
 import { reversing } from './begin.ts';
 import { lockAll } from './lock.ts';
 import { reversedMove } from './move-messages.ts';
-import type { MoveOptions } from './move-options.ts';
+import type { MoveEvent, MoveOptions } from './move-options.ts';
 import { isAvailable, type MoveRequest } from './move-state.ts';
 import { moveLockedSet } from './move.ts';
 import { Mover } from './mover.ts';
@@ -54,10 +54,21 @@ export async function moveRelease(
   const names = sets.map((one) => one.request.name);
   const unlock = await lockAll(request.isBack ? request.to : request.from, names, options);
   try {
-    return await new ReleaseMover(request, { ...options, isOfRelease: true }).run();
+    const tell = withoutRepeatedWaits(options.tell);
+    return await new ReleaseMover(request, { ...options, tell, isOfRelease: true }).run();
   } finally {
     await unlock();
   }
+}
+
+/** The movers of several sets often wait for the same thing. */
+function withoutRepeatedWaits(tell: MoveOptions['tell']) {
+  const told = new Set<string>();
+  return (event: MoveEvent) => {
+    if (event.type === 'waits' && told.has(event.what)) return;
+    if (event.type === 'waits') told.add(event.what);
+    tell(event);
+  };
 }
 
 const homeOf = (one: Begun): AnySet => (one.type === 'deserted' ? one.set : one.sets.home);
