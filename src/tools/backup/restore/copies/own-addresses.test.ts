@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { membershipOf } from '../../../members/plan/membership.ts';
 import { inNamespace } from '../../objects/renamed-objects.ts';
 import { buildApplication, rabbitWith } from './members.fixture.ts';
-import { withOwnAddresses } from './own-addresses.ts';
+import { isSameButForAddresses, withOwnAddresses } from './own-addresses.ts';
 
 const objectOf = (kind: string, name: string, fields: object): KubernetesObject => ({
   apiVersion: 'v1',
@@ -38,6 +38,9 @@ test.each([
   'hosts: ["db-0.db.shop", "db-1.db.shop"]',
   'psql -h $(POD).db.shop -U app',
   'queue.shop',
+  'redis%3A%2F%2Fweb.shop%3A6379 app%40web.shop',
+  'redis-cli -hweb.shop',
+  String.raw`"a\nweb.shop\nredis:\/\/web.shop"`,
   '${NAME}.shop.svc.${DOMAIN}',
   'search shop.svc.cluster.local',
 ])("%s becomes the copy's", (text) => {
@@ -51,6 +54,7 @@ test.each([
   'web.shop: true\ndb.shop=1',
   'include /etc/web.shop',
   'db.shop.find()',
+  'NS=shop\ndb.$ns.svc',
   'rabbitmqctl -n rabbit@db-0.db.shop.svc status',
   'NS=shop\nNS=infra\ndb.$NS.svc',
 ])('%s stays', (text) => expect(textInCopy(text)).toBe(text));
@@ -65,6 +69,27 @@ test('a copy that may reach the original keeps the Services that it does not hav
   expect(textInCopy('db-0.db.shop.svc queue.shop.svc other.shop.svc', { keepsOthers: true })).toBe(
     'db-0.db.staging.svc queue.shop.svc other.shop.svc',
   );
+});
+
+test.each([false, true])('case, escapes and options hide no name (%s)', (keepsOthers) => {
+  const text = String.raw`WEB.SHOP.SVC.CLUSTER.LOCAL Web.Shop.svc -hweb.shop.svc a\nweb.shop.svc`;
+  expect(textInCopy(text, { keepsOthers })).toBe(text.replaceAll(/shop/gi, 'staging'));
+});
+
+test("a copy's Secret differs from the original's only if more than an address does", () => {
+  const secretOf = (url: string) => ({
+    apiVersion: 'v1' as const,
+    kind: 'Secret' as const,
+    metadata: { namespace: 'staging', name: 'login' },
+    data: { url: btoa(url) },
+  });
+  const isSame = (url: string) =>
+    isSameButForAddresses([secretOf(url), secretOf('app:one@db.shop.svc')], {
+      around: [],
+      from: 'shop',
+    });
+  expect(isSame('app:one@db.staging.svc')).toBe(true);
+  expect(isSame('app:two@db.staging.svc')).toBe(false);
 });
 
 test('nothing changes in the same namespace', () => {

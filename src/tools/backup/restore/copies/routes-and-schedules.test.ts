@@ -24,6 +24,23 @@ test("only a CronJob with the original's location is suspended", () => {
   expect(cronJobWith('report').object).not.toHaveProperty('spec.suspend');
 });
 
+test.each([
+  ['ordinal backup /backups sts/db -n shop', true],
+  ['ordinal backup -n shop /backups sts/db', true],
+  ['ordinal backup /pvc/daily sts/db', undefined],
+  ['ordinal backup list /backups', undefined],
+])('a CronJob that runs `%s` is suspended: %s', (script, suspend) => {
+  const volumeMounts = [{ name: 'own', mountPath: '/pvc' }];
+  const volumes = [{ name: 'own', persistentVolumeClaim: { claimName: 'own' } }];
+  for (const command of [script.split(' '), ['sh', '-c', script]]) {
+    const spec = { containers: [{ name: 'main', command, volumeMounts }], volumes };
+    const { object } = copyOf('batch/v1', 'CronJob', {
+      jobTemplate: { spec: { template: { spec } } },
+    });
+    expect((object as { spec?: { suspend?: boolean } }).spec?.suspend).toBe(suspend);
+  }
+});
+
 test("an operator's schedule is suspended by its own field, or else left out", () => {
   expect(copyOf('velero.io/v1', 'Schedule', {})).toMatchObject({
     object: { spec: { paused: true } },

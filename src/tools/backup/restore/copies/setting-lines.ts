@@ -8,6 +8,12 @@ import { isHelmRecord } from '../../objects/helm-release.ts';
 
 export type EditLine = (line: string) => string;
 
+/**
+ * A pattern for what may touch the start of a host name without being a part of it: an escape of
+ * JSON or of a URL, or a short option such as `-h`. Use it with the flag `i`.
+ */
+export const BEFORE_NAME = String.raw`\\[nrt]|\\/\\/|%2f%2f|%(?!2f)[0-9a-f]{2}|(?<![^\s"'])-[a-z]`;
+
 /** The other fields of a spec name objects, files or labels, or hosts that the node looks up. */
 const FIELDS = new Set('command args value host annotations searches externalName'.split(' '));
 /** Its keys have to match the names of the images, which stay. */

@@ -42,6 +42,7 @@ import type { ReadBackup } from '../../read/read-backup.ts';
 import { canBeStopped, stopAdvice } from '../blockers/stop-pods-using-claims.ts';
 import { activePodsUsing } from '../claims/claim-facts.ts';
 import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
+import { isSameButForAddresses } from '../copies/own-addresses.ts';
 import { checkDatabase } from '../operators/check-own-databases.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
@@ -318,7 +319,9 @@ async function warnOfSecrets(
       .catch((error: unknown) =>
         isNotFound(error) ? void absent.add(name.name) : ignoring(isForbidden)(error),
       );
-    if (live && !jsonEqual(live.data ?? {}, secret.data ?? {})) changed.add(name.name);
+    if (!live || jsonEqual(live.data ?? {}, secret.data ?? {})) continue;
+    const from = decision?.from.namespace ?? name.namespace;
+    if (!isSameButForAddresses([live, secret], { around: stored, from })) changed.add(name.name);
   }
   const isCopy = !!decision && isForCopy(decision);
   const source = decision?.isPromotion ? 'the copy' : 'the original';

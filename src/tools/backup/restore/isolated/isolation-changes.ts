@@ -36,11 +36,13 @@ export function isolationChanges(
     const fields = changedFields(object, confined)
       .filter((field) => !WITHOUT_EFFECT.some((pattern) => pattern.test(field)))
       .filter((field) => !MESH_KEYS.some((key) => field.endsWith(key)));
-    if (fields.length === 0) return [];
-    return {
-      object,
-      text: `keeps the original's ${[...new Set(fields)].join(', ')}, which --isolated removes or changes`,
-    };
+    const kept = [...new Set(fields)].filter((field) => field !== 'spec.suspend');
+    const texts =
+      kept.length > 0
+        ? [`keeps the original's ${kept.join(', ')}, which --isolated removes or changes`]
+        : [];
+    if (fields.includes('spec.suspend')) texts.push('will run in the copy; --isolated suspends it');
+    return texts.map((text) => ({ object, text }));
   });
 }
 

@@ -23,7 +23,7 @@ const ADVICE_FOR_CLUSTER =
   'this backup is of another cluster; if that still runs, leave these objects out with --exclude-kind, or use --isolated with --new-namespace';
 
 /** Where a copy keeps the original's names, an object with such a name is its own. */
-const mayBeBesideOriginal = ({ decision }: CheckedRestore) =>
+export const mayBeBesideOriginal = ({ decision }: CheckedRestore) =>
   isForCopy(decision) && !decision.keepsNames;
 
 export async function sharedFiles(restore: CheckedRestore): Promise<Concern[]> {

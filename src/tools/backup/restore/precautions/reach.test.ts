@@ -23,6 +23,15 @@ test.each(['db.staging.svc', 'db.shop.svc.cluster.local', 'db.shop'])(
   (host) => expect(warningsAbout(host)).toEqual([`contains the original's address ${host}`]),
 );
 
+test.each([
+  ['DB.Shop.SVC', 'DB.Shop.SVC'],
+  ['redis-cli -hdb.shop.svc', 'db.shop.svc'],
+  [String.raw`"a\ndb.shop.svc"`, 'db.shop.svc'],
+  ['redis%3A%2F%2Fdb.shop%3A6379', 'db.shop'],
+])('the address in %s is %s', (text, host) =>
+  expect(warningsAbout(text)).toEqual([`contains the original's address ${host}`]),
+);
+
 test('an address of another application, or one that leads to the copy itself, is no risk', () => {
   expect(warningsAbout('db.billing.svc')).toEqual([]);
   expect(warningsAbout('db.shop.svc', { target: 'shop' })).toEqual([]);

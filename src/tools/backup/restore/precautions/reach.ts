@@ -9,10 +9,12 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
+import { isBelow } from '../../../catalog/plan/data/data-paths.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { sharedVolumesOf, volumeText, writtenVolumesOf } from '../../objects/shared-volumes.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { isBlockingAlias } from '../copies/mongodb-hosts.ts';
+import { BEFORE_NAME } from '../copies/setting-lines.ts';
 import { originalsOf } from '../plan/copy-record.ts';
 import type { RestoreDecision } from '../plan/decide-restore.ts';
 
@@ -23,7 +25,8 @@ const HOST_LENGTH_MAX = 253;
 const SCHEDULE_KINDS = /^(Schedule|ScheduledBackup|ReplicationSource)$/;
 const REMOTE_LOCATION = /\b(restic:\w+:|(s3|gs|az):\/\/)[^\s'"]+/;
 /** The arguments of the commands of Ordinal that write to a location. */
-const OWN_COMMAND = /(?:^|ordinal\S* )backup (?:verify |prune )?(?!list )([^\s-]\S*)/;
+const OWN_COMMAND =
+  /(?:^|ordinal\S* (?:-\S+ (?:[^\s-]\S* )?)*)backup (?:verify |prune )?(?!list )(?:-\S+ (?:\w[\w-]* )?)*([^\s-]\S*)/;
 
 /** True for an object that attracts traffic from outside the cluster. */
 export const isRoute = (object: KubernetesObject) =>
@@ -142,13 +145,14 @@ function addressesIn(object: KubernetesObject, { original, namesIn }: ReachConte
   );
   const names = anyOf(services);
   const forms = [String.raw`\.(${namespace})\.svc(\.cluster\.local)?\b`];
-  if (names) forms.push(String.raw`(?<![\w-])(${names})\.(${namespace})(?![\w.-])`);
+  if (names)
+    forms.push(String.raw`(?:(?<![\w-])|(?<=${BEFORE_NAME}))(${names})\.(${namespace})(?![\w.-])`);
   if (names && isBeside) forms.push(String.raw`-\d+\.(${names})(?![\w.-])`);
-  const pattern = new RegExp(forms.join('|'), 'g');
+  const pattern = new RegExp(forms.join('|'), 'gi');
   const hosts = texts.flatMap((text) =>
     [...text.matchAll(pattern)].map(({ 0: ending, index }) => {
       const before = text.slice(Math.max(0, index - HOST_LENGTH_MAX), index);
-      return before.split(/[^a-z0-9.-]/).at(-1) + ending;
+      return before.split(new RegExp(`${BEFORE_NAME}|[^a-z0-9.-]`, 'i')).at(-1) + ending;
     }),
   );
   return [...new Set(hosts)];
@@ -164,13 +168,20 @@ export function scheduleReach(
     return ["is a schedule that writes to the same location as the original's"];
   const pod = (object as CronJob).spec?.jobTemplate?.spec?.template.spec;
   if (groupKindOf(object) !== 'batch/CronJob' || !pod) return [];
-  const locations = containersOf(pod).flatMap(({ command = [], args = [], env = [] }) => {
+  const locations = containersOf(pod).flatMap((container) => {
+    const { command = [], args = [], env = [], volumeMounts = [] } = container;
     const line = [...command, ...args].join(' ');
     if (/(^|ordinal\S* )backup list /.test(line)) return [];
     const remote = REMOTE_LOCATION.exec([line, ...env.map(({ value }) => value)].join(' '))?.[0];
+    const folder = OWN_COMMAND.exec(line)?.[1];
+    if (remote || !folder) return remote ?? [];
     // The PVC of a copy is a copy too, so its folder is another location.
-    const isOwnFolder = isCopy && sharedVolumesOf(pod).length === 0;
-    return remote ?? (isOwnFolder ? undefined : OWN_COMMAND.exec(line)?.[1]) ?? [];
+    const isOnPvc = volumeMounts.some(
+      ({ name, mountPath }) =>
+        isBelow(folder, mountPath) &&
+        pod.volumes?.some((volume) => volume.name === name && volume.persistentVolumeClaim),
+    );
+    return isCopy && isOnPvc && sharedVolumesOf(pod).length === 0 ? [] : folder;
   });
   return [...new Set(locations)].map(
     (location) =>

@@ -27,6 +27,7 @@ import {
 import { refreshUnderOtherName } from './check-other-name.ts';
 import { copiedDatabases, reachOfRefreshedCopy } from './check-refresh.ts';
 import { replicasOfOriginal } from './check-replicas.ts';
+import { serviceIps } from './check-service-ips.ts';
 import { databasesOutsideClaims } from './check-stopped-databases.ts';
 import { lostDataSources, newerReleasedVolumes } from './check-volumes.ts';
 import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
@@ -45,6 +46,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   sharedFiles,
   sharedRecords,
   membersOfCopy,
+  serviceIps,
   changedAddresses,
   reachOfNewObjects,
   copiedDatabases,
