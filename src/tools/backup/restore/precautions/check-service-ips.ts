@@ -1,4 +1,4 @@
-// The precaution against a copy whose settings have the IP address of one of the original's Services.
+// The precaution against a copy whose settings have the cluster IP of a Service of the original.
 import type { Service } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
