@@ -35,21 +35,25 @@ async function partialBackup(set: StockSet): Promise<string> {
   return backup.text;
 }
 
-/**
- * Counts up a key until the server is gone. The client is in the server's
- * container, because a pod that is being deleted gets no new connections through its Service.
- */
-function keepWriting(set: StockSet, key: string): Promise<number> {
-  const loop = `while redis-cli -e incr ${key}; do sleep 0.02; done`;
-  const { cluster, name } = set.namespace;
-  const command = ['exec', MEMBER, '-n', name, '--', 'sh', '-c', loop];
-  return cluster.api
-    .tryOrdinal(command)
-    .then(({ stdout }) => Math.max(0, ...(stdout.match(/^\d+$/gm) ?? []).map(Number)));
-}
-
 const counter = async (set: StockSet, key: string) =>
   Number(await set.namespace.shell(MEMBER, `redis-cli -e get ${key}`));
+
+/**
+ * Runs `act` while a client counts up a key, and requires that the server keeps each acknowledged
+ * write. The client is in the server's container, so that it writes until the server is gone.
+ */
+async function whileWriting(set: StockSet, act: () => Promise<unknown>) {
+  const key = newWord();
+  const loop = `until [ -e /tmp/${key} ]; do redis-cli -e incr ${key} || exit; sleep 0.02; done`;
+  const { cluster, name } = set.namespace;
+  const writing = cluster.api.tryOrdinal(['exec', MEMBER, '-n', name, '--', 'sh', '-c', loop]);
+  await set.namespace.until('the client writes', async () => (await counter(set, key)) > 0);
+  await act().finally(() => set.namespace.shell(MEMBER, `touch /tmp/${key}`));
+  const { code, stdout } = await writing;
+  const acknowledged = Math.max(...stdout.match(/^\d+$/gm)!.map(Number));
+  expect(await counter(set, key), 'the writes in production').toBeGreaterThanOrEqual(acknowledged);
+  return { acknowledged, hasFailed: code !== 0 };
+}
 
 export const REDIS_CELLS: Readonly<Record<string, Cell>> = {
   'password-argument': restoredWith({ args: ['--requirepass', '$(CLIENT_SECRET)'], env }),
@@ -63,15 +67,7 @@ export const REDIS_CELLS: Readonly<Record<string, Cell>> = {
   'unrelated-hook': restoredWith({}, '--before', 'true'),
   async 'swallowed-signal'(set) {
     await set.apply({ command: ['sh', '-c', 'redis-server; sleep 1'], graceSeconds: 12 });
-    const key = newWord();
-    const writing = keepWriting(set, key);
-    await set.namespace.until('the client writes', async () => (await counter(set, key)) > 0);
-    await expectRestored(set, BY_STOP);
-    const acknowledged = await writing;
-    expect(acknowledged, 'the acknowledged writes').toBeGreaterThan(0);
-    expect(await counter(set, key), 'the writes in production').toBeGreaterThanOrEqual(
-      acknowledged,
-    );
+    const { acknowledged } = await whileWriting(set, () => expectRestored(set, BY_STOP));
     await set.apply();
     return `restores the rows, and keeps all ${acknowledged} acknowledged writes`;
   },
@@ -80,11 +76,13 @@ export const REDIS_CELLS: Readonly<Record<string, Cell>> = {
       free=$(df -k --output=avail /data | tail -n 1)
       fallocate -l $((free - 4000))KiB /data/filler`;
     await set.namespace.shell(MEMBER, `set -e; ${fill}`);
-    // `backUp` writes and counts rows, which a server refuses after a failed save.
-    expect(await partialBackup(set)).toContain('Expand the PVC, or free space on it');
+    const { hasFailed } = await whileWriting(set, async () =>
+      expect(await partialBackup(set)).toContain('Expand the PVC, or free space on it'),
+    );
+    expect(hasFailed, 'a write was refused').toBe(false);
     await set.namespace.shell(MEMBER, 'rm /data/filler');
     await expectRestored(set);
-    await set.namespace.shell(MEMBER, 'redis-cli -e del large');
+    await set.namespace.shell(MEMBER, 'redis-cli -e del large; redis-cli -e save');
     return 'is partial, leaves the server writable, and restores the rows once there is room';
   },
   async 'unknown-password'(set) {

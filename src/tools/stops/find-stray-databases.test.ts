@@ -9,7 +9,16 @@ import type { Container, Pod } from '../../core/api/generated/types.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { findStrayDatabases } from './find-stray-databases.ts';
 
-beforeEach((context) => skipWithout(context, ['busybox', 'sqlite3', 'unshare']));
+/** It needs user namespaces, and a BusyBox that runs without libraries. */
+const CAN_CHANGE_ROOT = `root=$(mktemp -d); cp "$(command -v busybox)" "$root"
+  unshare --map-root-user --root="$root" /busybox true; status=$?; rm -r "$root"; exit $status`;
+const canChangeRoot = spawnSync('sh', ['-c', CAN_CHANGE_ROOT]).status === 0;
+
+beforeEach((context) => {
+  skipWithout(context, ['busybox', 'sqlite3', 'unshare']);
+  const isRequired = process.env['NOTHING_MISSING'] === 'true';
+  context.skip(!canChangeRoot && !isRequired, 'it needs user namespaces and a static BusyBox');
+});
 
 const STARTED = new Date(Date.now() - 3_600_000);
 const BUILT = new Date(STARTED.getTime() - 60_000);

@@ -369,8 +369,8 @@ describeWithPods('backups', () => {
         // Only root may write to that folder.
         .replace(/runAsNonRoot: true\s+runAsUser: \d+/, 'runAsUser: 0')
         .replace('env: &env', '$&\n                - { name: ORDINAL_MIN_READY, value: 1ms }')
-        .replace('--keep=7', '--keep=1')
-        .replace('--keep-within=48h', '--keep-within=1s')
+        .replaceAll('--keep=7', '--keep=1')
+        .replaceAll('--keep-within=48h', '--keep-within=1s')
         .replace('--run=true', '--run=test -s /data/first'),
     );
     for (const job of ['earlier', 'now']) {
