@@ -167,6 +167,40 @@ test("the backup age check counts neither another cluster's backups nor those da
   expect(await check()).toMatch(/^1 .* complete .* other\n.*has no good backup/s);
 });
 
+test('partial backups fail the Job and expire, and the last complete one stays', async () => {
+  const namespace = await cluster.namespace('partial');
+  const { objects } = await prepare(namespace);
+  await applySchedule(namespace, '--s3-secret=s3', '--keep=1', '--keep-within=1s');
+  const { spec } = await cluster.client.resource(cronJobs).get({ namespace, name: 'db-backup' });
+  const pod = spec!.jobTemplate.spec!.template.spec!;
+  const night = async (day: string) => {
+    const before = new Set(objects.keys());
+    const result = await runContainer(namespace, pod, pod.initContainers![0]!);
+    for (const [key, object] of [...objects].filter(([name]) => !before.has(name))) {
+      objects.delete(key);
+      objects.set(key.replace(/\d{8}T/, `202001${day}T`), object);
+    }
+    return result[0];
+  };
+  const codes = [await night('01')];
+  const volumeMounts = [{ name: 'data', mountPath: '/var/lib/postgresql/data' }];
+  const onNode = {
+    containers: [{ name: 'c', image: 'postgres:17', volumeMounts }],
+    volumes: [{ name: 'data', hostPath: { path: '/pg' } }],
+  };
+  const body = { spec: { template: { spec: onNode } } };
+  await cluster.client
+    .resource(statefulSets)
+    .patch({ namespace, name: 'db' }, { type: 'merge', body });
+  for (const day of ['02', '03', '04', '05']) codes.push(await night(day));
+  expect(codes).toEqual(['0', '3', '3', '3', '3']);
+  const days = [...objects.keys()].flatMap(
+    (key) => /202001(\d\d)T.*SHA256SUMS/.exec(key)?.[1] ?? [],
+  );
+  // --keep-within is measured from the second newest.
+  expect(days.toSorted()).toEqual(['01', '04', '05']);
+});
+
 test('a target that no Job can write to is refused', async () => {
   const { stderr } = await ordinal(['integration', 'backup', 'gs://b', 'ns/shop', '--image=i']);
   expect(stderr).toContain('a Job cannot write to gs://b');
@@ -219,7 +253,7 @@ test('the generated CronJobs always get --keep-within=48h in addition to the giv
   const words = ['integration', 'backup', 's3://bucket/shop', 'sts/db', '--image=ordinal'];
   const { stdout } = await ordinal([...words, '--keep=3']);
   const policy = ['--keep-within=48h', '--keep=3'];
-  expect(stdout.match(/--keep\S*/g)).toEqual([...policy, ...policy]);
+  expect(stdout.match(/--keep\S*/g)).toEqual([...policy, ...policy, ...policy]);
 });
 
 test('each Job opts out of service meshes, has a deadline before the next run, and supports OpenShift', async () => {

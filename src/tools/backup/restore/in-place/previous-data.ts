@@ -137,7 +137,8 @@ async function refuseClearText(
   const place = isLocalSource ? (await openLocation(options.from, {})).place : target;
   const last = await lastBackupIfEncrypted(place, {
     scope: scopeName(setKeyOf(subject)),
-    names: await place.list(),
+    // Storing the data reports a location that cannot be read, and checks its encryption again.
+    names: await place.list().catch(() => []),
     here: await readClusterIdentity(client, subject.namespace),
   });
   if (!last) return;
