@@ -62,15 +62,11 @@ export async function previousData(
   const record = restoreRecordFor(replaced);
   if (options.discardPrevious) return { record, find: () => Promise.resolve(undefined) };
   const target = targetOf(options, backup.name);
-  if (isRestic(target) !== isRestic(options.from)) {
-    const message = 'the replaced data has to be stored in the same format as the backup';
-    const action = 'give --previous-to a location with restic: only if the source has it too';
-    throw new OrdinalError('ORD_RESTORE', message, { action });
-  }
+  refuseOtherFormat(target, options.from);
   // `find` runs after the attempt, which may have succeeded although its signal was aborted.
   const { signal } = operationContextOf(options);
   const { place } = await openLocation(target, options.environment ?? {}, { ...work, signal });
-  if (!place.engine && !backup.info.recipients) await refuseClearText(cluster, replaced, place);
+  await refuseClearText(cluster, replaced, place);
   let saved: string | undefined;
   return {
     record,
@@ -125,12 +121,21 @@ export async function previousData(
   };
 }
 
+function refuseOtherFormat(target: string, source: string): void {
+  if (isRestic(target) !== isRestic(source)) {
+    const message = 'the replaced data has to be stored in the same format as the backup';
+    const action = 'give --previous-to a location with restic: only if the source has it too';
+    throw new OrdinalError('ORD_RESTORE', message, { action });
+  }
+}
+
 /** The replaced data is encrypted like the restored backup, which may be from before the keys. */
 async function refuseClearText(
   { client }: OpenCluster,
-  { options, members, subject }: Replaced,
+  { options, backup, members, subject }: Replaced,
   target: BackupLocation,
 ): Promise<void> {
+  if (target.engine || backup.info.recipients) return;
   if (members.every(({ unfinished }) => unfinished)) return;
   // The replaced data of a backup file goes into a folder beside it.
   const isLocalSource = options.previousTo === undefined && !isRemote(options.from);
