@@ -250,6 +250,17 @@ const ROWS: readonly Row[] = [
     options: IN_PLACE,
     outcome: refusalWith('db-0 loses its data.*--allow-data-loss'),
   },
+  {
+    title: "a copy with the cluster IP of one of the original's Services is refused",
+    production: { pod: { containers: [{ ...containersOf()[0], args: ['--queue=10.96.0.77'] }] } },
+    beforeBackup: ({ site }) =>
+      site.create({
+        ...addressOf('Service', 'queue'),
+        spec: { clusterIP: '10.96.0.77', ports: [{ port: 1 }] },
+      }),
+    options: COPY,
+    outcome: refusalWith('contains the cluster IP of Service default/queue'),
+  },
 ];
 
 /** Takes the steps of a restore up to its precautions, and returns only what those report. */

@@ -67,6 +67,7 @@ function withVariable(image: string, name: string, value: string) {
   const volumeMounts = [
     { name: 'data', mountPath: '/var/lib/postgresql/data' },
     { name: 'data', mountPath: '/bitnami' },
+    { name: 'data', mountPath: '/bitnami/postgresql' },
     { name: 'data', mountPath: '/data' },
     { name: 'fast', mountPath: '/fast' },
   ];
