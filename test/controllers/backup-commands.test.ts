@@ -1,5 +1,12 @@
 // The subcommands of `ordinal backup`, on backups without volumes.
-import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -43,8 +50,14 @@ test('`backup list` treats `list` as the backup target only if it is an existing
   expect(await json('backup list list')).toHaveProperty('backups.length', 2);
 });
 
-test('backup with -n but no object warns that the whole cluster is backed up', async () => {
-  const { stdout, stderr } = await run('backup all/ -n default');
-  expect(stderr).toMatch(/namespace\/default.*--all-namespaces/);
-  expect(stdout).toContain('-all: ');
+test('backup with -n but no subject is refused, and both commands that it names work', async () => {
+  const { code, stderr } = await run('backup all/ -n default');
+  expect([code, existsSync(join(cwd, 'all'))]).toEqual([1, false]);
+  const named = [...stderr.matchAll(/`[^`]*?(backup all\/ [^`]+)`/g)].map(([, line]) => line!);
+  const printed: string[] = [];
+  for (const line of named) printed.push((await run(line)).stdout);
+  expect(printed).toEqual([
+    expect.stringContaining('-default.namespace.default: '),
+    expect.stringContaining('-all: '),
+  ]);
 });
