@@ -61,6 +61,7 @@ async function recoverFromUpgrade(reader: Reader): Promise<void> {
   await reader.run(`sed ${edits} db.yaml | ordinal apply -f - -n shop --wait`);
   const tables = await sql(reader, 'shop', 'select relname from pg_stat_user_tables');
   expect(tables).toBe('later');
+  await reader.next('An upgrade has damaged the data', { exitCode: 1 });
   await reader.follow('An upgrade has damaged the data');
   expect(await sql(reader, 'shop', 'select count(*) from orders')).toBe('1000');
 }
