@@ -4,11 +4,17 @@ import { join } from 'node:path';
 import { build as bundle } from 'esbuild';
 
 const PACKAGE_FOLDER = /^.*node_modules\/(@[^/]+\/)?[^/]+/;
+/** Its CommonJS build would bring all of @smithy/core with it. */
+const AS_MODULES = { '@smithy/signature-v4': '@smithy/signature-v4/dist-es/index.js' };
 const folders = new Set();
 
 /** The `build` of esbuild. Every bundle that is distributed must be made with this one. */
 export async function build(options) {
-  const result = await bundle({ ...options, metafile: true });
+  const result = await bundle({
+    ...options,
+    alias: { ...AS_MODULES, ...options.alias },
+    metafile: true,
+  });
   for (const { inputs } of Object.values(result.metafile.outputs)) {
     for (const [path, { bytesInOutput }] of Object.entries(inputs)) {
       const folder = PACKAGE_FOLDER.exec(path)?.[0];

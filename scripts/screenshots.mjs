@@ -10,7 +10,14 @@ import { startControlPlane } from '../dist/testing.js';
 
 const [folder] = process.argv.slice(2);
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
-const IN_DOCUMENTS = ['sets-light', 'set-light', 'set-dark', 'plan-light', 'learn-light'];
+const IN_DOCUMENTS = [
+  'backups-light',
+  'sets-light',
+  'set-light',
+  'set-dark',
+  'plan-light',
+  'learn-light',
+];
 
 const plane = await startControlPlane({ nodes: 3, images: 'host' });
 const home = mkdtempSync(join(tmpdir(), 'ordinal-screenshots-'));
@@ -20,15 +27,17 @@ const PATH = `${home}${delimiter}${process.env.PATH}`;
 const env = { ...process.env, PATH, KUBECONFIG: join(home, 'kubeconfig') };
 writeFileSync(env.KUBECONFIG, plane.kubeconfig);
 const kubectl = (...words) => execFileSync('kubectl', ['-n', 'shop', ...words], { env });
-const ui = await startPage(['ui'], { env });
+const ui = await startPage(['ui'], { env, cwd: home });
 const browser = await startBrowser();
 try {
   const page = await browser.newPage({ viewport: { width: 1280, height: 600 } });
   page.setDefaultTimeout(90_000);
+  page.on('dialog', (dialog) => void dialog.accept());
   page.on('pageerror', (error) => console.error(error));
   await page.goto(ui.link);
   stage();
   await visit(page);
+  await backUp(page);
   await learn(page);
 } finally {
   await browser.close();
@@ -70,7 +79,7 @@ async function visit(page) {
     ['shell', 'OrdinalSet/shop/queue/shell', /[#$]\s*$/],
     ['deployment', 'Deployment/shop/web', '3 of 3'],
     ['sets', '', 'Unused volumes'],
-    ['volumes', 'volumes', 'scaled down'],
+    ['volumes', 'volumes', 'A removed member'],
     ['services', 'services', 'headless'],
     ['plan', 'plan/OrdinalSet/shop/queue', 'is unchanged'],
   ]) {
@@ -78,6 +87,20 @@ async function visit(page) {
     if (name === 'plan') await editManifest(page);
     await take(page, name);
   }
+}
+
+async function backUp(page) {
+  const press = (name, part = page) =>
+    part.getByRole('button', { name, exact: true }).last().click();
+  await page.goto(new URL('#/StatefulSet/shop/ledger/backups', page.url()).href);
+  await press('Back up');
+  await page.getByRole('dialog').locator('code').waitFor();
+  await press('Back up', page.getByRole('dialog'));
+  await page.getByText('not verified').waitFor();
+  await take(page, 'backups');
+  await press('Restore in place');
+  await page.getByText('would overwrite').waitFor();
+  await take(page, 'restore');
 }
 
 async function learn(page) {

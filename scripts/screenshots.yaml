@@ -83,3 +83,22 @@ apiVersion: v1
 kind: Service
 metadata: { name: web, namespace: shop }
 spec: { selector: { app: www }, ports: [{ port: 80 }] }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: ledger, namespace: shop }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: ledger } }
+  template:
+    metadata: { labels: { app: ledger } }
+    spec:
+      terminationGracePeriodSeconds: 0
+      containers:
+        - name: ledger
+          image: ledger:3
+          command: [sh, -c, 'head -c 3M /dev/urandom >/data/entries; exec sleep infinity']
+          volumeMounts: [{ name: data, mountPath: /data }]
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 32Mi } } }

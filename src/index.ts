@@ -97,8 +97,8 @@ export { openClusterAsController as openCluster } from './cluster/host/connectio
 export type { ClusterOptions, OpenCluster } from './core/client/open-cluster.ts';
 export { backup, restore } from './tools/backup/from-programs.ts';
 export type { BackupOptions, BackupResult } from './tools/backup/create/backup-options.ts';
-export type { RestoreOptions } from './tools/backup/restore/restore-options.ts';
-export type { RestoreResult } from './tools/backup/restore/restore-result.ts';
+export type { RestoreOptions } from './tools/backup/restore/request/restore-options.ts';
+export type { RestoreResult } from './tools/backup/restore/creation/restore-result.ts';
 export { createClient } from './core/client/create-client.ts';
 export type {
   Client,
@@ -111,30 +111,22 @@ export type {
 } from './core/client/client.ts';
 export { createHttpTransport } from './core/client/connection/http-transport.ts';
 export type { HttpConnection } from './core/client/connection/http-transport.ts';
-export { loadInClusterConfig, loadKubeconfig } from './core/client/connection/kubeconfig.ts';
+export { loadKubeconfig } from './core/client/connection/kubeconfig.ts';
 export { createInformerFactory } from './core/client/informer-factory.ts';
 export type { EventHandler, Informer, InformerFactory, Lister } from './core/client/informer.ts';
-export { createController } from './core/client/controller.ts';
-export { watchMapped, watchObjects, watchOwned } from './core/client/watches.ts';
-export { TerminalError } from './core/client/controller-context.ts';
 export type {
   Controller,
   ControllerContext,
-  ControllerOptions,
   EventRecorder,
-  Reconcile,
   ReconcileResult,
   Watch,
 } from './core/client/controller-context.ts';
-export { createEventRecorder } from './core/client/event-recorder.ts';
-export { createLeaderElector } from './core/client/leader-election.ts';
 export { createManager } from './core/client/manager.ts';
 export { deleteClaim } from './core/volume-guard/guard.ts';
 export type { LossReason } from './core/volume-guard/plan/reason.ts';
 export { execInPod } from './core/client/exec.ts';
 export type { Transport, WatchEvent, WatchHandler, WatchStream } from './core/client/transport.ts';
 export { createStatefulSetController } from './statefulset/controller/statefulset-controller.ts';
-export { GATES, type Gate, type GateName } from './statefulset/controller/plan/waits/gates.ts';
 export { plan } from './statefulset/controller/plan/plan.ts';
 export type {
   Action,
@@ -161,14 +153,3 @@ export { systemRandom } from './core/base/random.ts';
 export type { Random } from './core/base/random.ts';
 export { OrdinalError } from './core/base/public-error.ts';
 export type { Runnable } from './core/base/runnable.ts';
-
-// Earlier names of the above, which programs may still use.
-export { scheduleFault } from './core/api/batch/cron-schedule.ts';
-export { rightsOf } from './operator/framework/define-operator.ts';
-export {
-  storedData as keptData,
-  type StoredData as KeptData,
-  type StoredDataOptions as KeptDataOptions,
-} from './operator/framework/stored-data.ts';
-export { podProblem as podTrouble } from './operator/framework/pod-problem.ts';
-export { updateConditions as toldConditions } from './operator/framework/update-conditions.ts';

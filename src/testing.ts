@@ -298,6 +298,3 @@ export async function heal(
       : parseFaultTargets([object], namespace);
   for (const target of targets) await healTarget(client, target);
 }
-
-/** The earlier name of `heal`. */
-export const mend = heal;

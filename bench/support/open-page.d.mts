@@ -4,6 +4,7 @@ import type { Browser } from 'playwright-core';
 export interface StartedPage {
   readonly link: string;
   readonly pid: number;
+  errorOutput(): string;
   /** Ctrl-C; resolves with the exit code. */
   stop(): Promise<number | null>;
 }

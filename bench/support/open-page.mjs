@@ -32,5 +32,10 @@ export async function startPage(words, options = {}) {
   const printed = once(createInterface({ input: child.stdout }), 'line').then(([line]) => line);
   const link = await Promise.race([printed, ended]);
   if (typeof link !== 'string') throw new Error(`it has ended with ${link}: ${said}`);
-  return { link, pid: child.pid, stop: () => (child.kill('SIGINT'), ended) };
+  return {
+    link,
+    pid: child.pid,
+    errorOutput: () => said,
+    stop: () => (child.kill('SIGINT'), ended),
+  };
 }

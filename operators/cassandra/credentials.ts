@@ -80,7 +80,7 @@ async function refuseNewlines(
   if (entry === undefined) return;
   const name = childName(cassandra, 'superuser');
   const command = trimCommand(namespaceOf(cassandra), name, entry);
-  const message = `In Secret ${name}, the ${entry} ends in a newline. Remove it: ${command}`;
+  const message = `In Secret ${name}, the ${entry} ends in a newline. Remove it: \`${command}\``;
   throw new BlockedError(needsAction('InvalidPassword', message));
 }
 

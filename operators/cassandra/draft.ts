@@ -94,6 +94,6 @@ export function foreignVolumeWait({ cassandra, pods, claims }: PlanDraft, node: 
     `${pod} cannot use PVC ${claim}, which is left over from another cluster or another node. ` +
       partialRestoreAdvice(cassandra, [claims.get(node)]) +
       'To go on without its data, save what you need, then delete the volume: ' +
-      `kubectl delete -n ${namespaceOf(cassandra)} ${objects}`,
+      `\`kubectl delete -n ${namespaceOf(cassandra)} ${objects}\``,
   );
 }

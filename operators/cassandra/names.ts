@@ -32,7 +32,7 @@ export function seedList(cassandra: Cassandra, nodes: readonly string[]): string
 /** The command that deletes everything that is retained when a Cassandra is deleted. */
 export function purgeCommand(cassandra: Cassandra): string {
   const selector = `${OWNER_LABEL}=${nameOf(cassandra)}`;
-  return `kubectl delete -n ${namespaceOf(cassandra)} pvc,secrets,configmaps -l ${selector}`;
+  return `\`kubectl delete -n ${namespaceOf(cassandra)} pvc,secrets,configmaps -l ${selector}\``;
 }
 
 /**

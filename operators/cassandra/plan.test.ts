@@ -264,7 +264,7 @@ describe('volumes with foreign data', () => {
     const chores = [{ id: '1', node: 'b-0', command: 'cleanup' }];
     const blocked = planned({ spec: { nodes: 4 }, claims: { 'a-1': {} }, ledger: { chores } });
     expect(blocked.wait).toMatchObject({ reason: 'ForeignVolume', isStalled: true });
-    expect(blocked.says).toMatch(/kubectl delete .* pvc\/data-shop-a-1$/);
+    expect(blocked.says).toMatch(/kubectl delete .* pvc\/data-shop-a-1`$/);
     expect(Object.keys(blocked.ledger.members)).toEqual(THREE);
     expect(blocked.actions).toEqual([['task', 'b-0', '1', 'cleanup']]);
   });
@@ -272,7 +272,7 @@ describe('volumes with foreign data', () => {
   test("a new node's host ID is accepted only after the operator has seen that its volume is empty", () => {
     const added = { ...NEWCOMER, members: { 'a-1': { mustBeEmpty: true } }, pods: { 'a-1': {} } };
     const foreign = planned({ ...added, reports: { 'a-1': FOREIGN } });
-    expect(foreign.says).toMatch(/^ForeignVolume: .* pvc\/data-shop-a-1 pod\/shop-a-1$/);
+    expect(foreign.says).toMatch(/^ForeignVolume: .* pvc\/data-shop-a-1 pod\/shop-a-1`$/);
     expect(allowedHostIds(foreign.ledger)).toEqual(THREE.map(idOf));
     expect(allowedHostIds(planned({ ...added, ...empty('a-1') }).ledger)).toContain('any');
     const withdrawn = planned({ ...added, reports: { 'a-1': FOREIGN }, spec: { nodes: 3 } });

@@ -77,8 +77,8 @@ export async function keyfileOf(
     const kubectl = `kubectl -n ${namespaceOf(mongodb)}`;
     const message =
       `Secret ${secretName} is missing, and the running members still use its key. Recreate it: ` +
-      `${kubectl} exec ${running.metadata.name} -c mongod -- cat /tmp/key | ` +
-      `${kubectl} create secret generic ${secretName} --from-file=key=/dev/stdin`;
+      `\`${kubectl} exec ${running.metadata.name} -c mongod -- cat /tmp/key | ` +
+      `${kubectl} create secret generic ${secretName} --from-file=key=/dev/stdin\``;
     throw new BlockedError(needsAction('SecretMissing', message));
   };
   try {
@@ -103,8 +103,8 @@ export async function passwordOf(
     if (!user.isInUse) return { username: user.name, password: randomBytes(24).toString('hex') };
     const message =
       `Secret ${secretName} is missing. The password of ${user.name} is unchanged. Recreate the ` +
-      `Secret from a file with that password or a new one: kubectl -n ${namespaceOf(mongodb)} create secret ` +
-      `generic ${secretName} --from-literal=username=${user.name} --from-file=password=PASSWORD_FILE`;
+      `Secret from a file with that password or a new one: \`kubectl -n ${namespaceOf(mongodb)} create secret ` +
+      `generic ${secretName} --from-literal=username=${user.name} --from-file=password=PASSWORD_FILE\``;
     throw new BlockedError(needsAction('SecretMissing', message));
   };
   const password = await readOrCreate(
@@ -117,7 +117,7 @@ export async function passwordOf(
   if (!/\p{Cc}/u.test(password)) return password;
   const problem = `In Secret ${secretName}, the password of ${user.name}`;
   const message = /^\P{Cc}+[\r\n]+$/u.test(password)
-    ? `${problem} ends in a newline, which MongoDB refuses. Remove it: ${trimCommand(namespaceOf(mongodb), secretName, 'password')}`
+    ? `${problem} ends in a newline, which MongoDB refuses. Remove it: \`${trimCommand(namespaceOf(mongodb), secretName, 'password')}\``
     : `${problem} has a control character, which MongoDB refuses. Choose another password`;
   throw new BlockedError(needsAction('InvalidPassword', message));
 }

@@ -1,5 +1,5 @@
 // Asks one member for its state, its replica set configuration and the end of its oplog.
-import { timestamp, type OpaqueBsonValue } from './bson.ts';
+import { Timestamp, type ObjectId } from 'bson';
 import { errorCode, type RunCommand } from './session.ts';
 
 export interface MemberConfig {
@@ -16,16 +16,16 @@ export interface ReplicaSetConfig {
   readonly _id: string;
   readonly version: number;
   readonly members: readonly MemberConfig[];
-  readonly settings?: { readonly replicaSetId?: OpaqueBsonValue };
+  readonly settings?: { readonly replicaSetId?: ObjectId };
 }
 
 /** Identifies an oplog entry by its timestamp and its election term. */
 export interface OpTime {
-  readonly ts: OpaqueBsonValue;
+  readonly ts: Timestamp;
   readonly t?: number;
 }
 
-export const NO_OP_TIME: OpTime = { ts: timestamp(0n), t: -1 };
+export const NO_OP_TIME: OpTime = { ts: new Timestamp(0n), t: -1 };
 
 interface Peer {
   readonly name: string;
@@ -34,13 +34,13 @@ interface Peer {
   /** In seconds. For `self`, it counts from the start of mongod. */
   readonly uptime?: number;
   /** When the last heartbeat to it was answered or has failed. */
-  readonly lastHeartbeat?: OpaqueBsonValue;
+  readonly lastHeartbeat?: Date;
   /** The last write that it has applied. */
   readonly optime?: OpTime;
 }
 
 interface Status {
-  readonly date?: OpaqueBsonValue;
+  readonly date?: Date;
   readonly term: number;
   readonly members: readonly Peer[];
 }
@@ -61,7 +61,7 @@ export interface MemberReport {
   /** The states of all members, as this member sees them. */
   readonly peers?: readonly Peer[] | undefined;
   /** The time of the report, by the clock of this member. */
-  readonly date?: OpaqueBsonValue | undefined;
+  readonly date?: Date | undefined;
   readonly lastWrite?: OpTime | undefined;
   /** The version of mongod and the feature compatibility version, if the member has all data. */
   readonly version?: string;
@@ -75,10 +75,9 @@ export const isHealthy = (state = '') => ['PRIMARY', 'SECONDARY', 'ARBITER'].inc
 
 /** MongoDB generates this ID when a replica set is initiated. It is stored with the data. */
 export const replicaSetIdIn = ({ config }: MemberReport) =>
-  config?.settings?.replicaSetId?.bytes.toString('hex');
+  config?.settings?.replicaSetId?.toHexString();
 
-/** A timestamp has the seconds in its upper 32 bits and a counter in the lower. */
-export const opTimeSeconds = ({ ts }: OpTime) => ts.bytes.readUInt32LE(4);
+export const opTimeSeconds = ({ ts }: OpTime) => ts.t;
 
 /** False if what `report` says of the host is older than `uptimeSeconds`, or is not good. */
 export function hasRecentHeartbeatFrom(
@@ -88,13 +87,13 @@ export function hasRecentHeartbeatFrom(
 ) {
   const peer = peers?.find(({ name }) => name === host);
   if (!date || !peer?.lastHeartbeat) return true;
-  const ageMs = date.bytes.readBigInt64LE() - peer.lastHeartbeat.bytes.readBigInt64LE();
+  const ageMs = date.getTime() - peer.lastHeartbeat.getTime();
   return isHealthy(peer.stateStr) && ageMs < uptimeSeconds * 1000;
 }
 
 export function compareOpTimes(a: OpTime, b: OpTime): number {
   const byTerm = (a.t ?? 0) - (b.t ?? 0);
-  return byTerm || Number(a.ts.bytes.readBigUInt64LE() - b.ts.bytes.readBigUInt64LE());
+  return byTerm || a.ts.compare(b.ts);
 }
 
 export async function readReport(run: RunCommand): Promise<MemberReport> {

@@ -227,7 +227,7 @@ export function divergenceOf(
   { ordinal, t, ts }: OpTime & { ordinal: number },
   { clock, divergedAfterMs }: Pick<MongoDBContext, 'clock' | 'divergedAfterMs'>,
 ): OplogDivergence {
-  const lastWrite = `${t}.${ts.bytes.readBigUInt64LE()}`;
+  const lastWrite = `${t}.${ts.toBigInt()}`;
   const member = mongodb.status?.members.find(({ name }) => name === podName(mongodb, ordinal));
   const before = member?.divergence;
   const since =

@@ -6,10 +6,10 @@ import {
   type Pod,
   type Waiting,
 } from 'ordinalset';
-import type { Document } from './bson.ts';
 import { compareOpTimes, type MemberReport, type OpTime } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { desiredOrdinals, ordinalOfHost, podName } from './names.ts';
+import type { Document } from './session.ts';
 
 /** All maps and lists are by ordinal. */
 export interface ObservedReplicaSet {

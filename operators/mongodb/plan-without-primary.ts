@@ -113,8 +113,8 @@ function planRepair(
   }
   const offer =
     `To continue from ${survivor} and lose the writes that only the others have: ` +
-    `kubectl annotate -n ${namespaceOf(mongodb)} mongodb/${nameOf(mongodb)} ` +
-    `--overwrite ${REPAIR_ANNOTATION}=${token}`;
+    `\`kubectl annotate -n ${namespaceOf(mongodb)} mongodb/${nameOf(mongodb)} ` +
+    `--overwrite ${REPAIR_ANNOTATION}=${token}\``;
   return { reason: 'NoMajority', message: `${message}. ${offer}`, needsHelp: true };
 }
 

@@ -1,8 +1,8 @@
 // The planner's decisions for situations that are described in a few lines.
+import { ObjectId, Timestamp } from 'bson';
 import { systemClock, type OrdinalSet, type PersistentVolumeClaim, type Pod } from 'ordinalset';
 import { describe, expect, test } from 'vitest';
 import { backupSource } from './backups.ts';
-import { OpaqueBsonValue, timestamp, type Document } from './bson.ts';
 import { highestTerm } from './election-term.ts';
 import { hasOplogMovedPast, readReport, type MemberReport } from './member-report.ts';
 import { newMember } from './membership.ts';
@@ -11,11 +11,11 @@ import { HEALTHY_READINESS_GATE, hostOf, OWNER_LABEL } from './names.ts';
 import { divergenceOf } from './observe.ts';
 import { startingOrdinals, type ObservedReplicaSet } from './observed-replica-set.ts';
 import { isDownForPeers, isMemberReady, ordinalsToKeep, plan } from './plan.ts';
-import type { RunCommand } from './session.ts';
+import type { Document, RunCommand } from './session.ts';
 import { resetStatusAfterRestore, blockedOrdinals, identifyMembers } from './volumes.ts';
 
-const OURS = 'aa';
-const THEIRS = 'bb';
+const OURS = 'aa'.repeat(12);
+const THEIRS = 'bb'.repeat(12);
 const DOWN = 'DOWN';
 
 interface Situation {
@@ -48,10 +48,7 @@ function reportOf(mongodb: MongoDB, ordinal: number, situation: Situation): Memb
     votes: 1,
     priority: 1,
   }));
-  const replicaSetId = new OpaqueBsonValue(
-    7,
-    Buffer.from(foreign.includes(ordinal) ? THEIRS : OURS, 'hex'),
-  );
+  const replicaSetId = new ObjectId(foreign.includes(ordinal) ? THEIRS : OURS);
   const peers = configured.map((peer) => ({
     name: hostOf(mongodb, peer),
     stateStr: (states as Record<number, string>)[peer] ?? DOWN,
@@ -63,7 +60,7 @@ function reportOf(mongodb: MongoDB, ordinal: number, situation: Situation): Memb
     isCommitted: true,
     term: 2,
     peers: state === 'REMOVED' ? undefined : peers,
-    lastWrite: { t: 2, ts: new OpaqueBsonValue(17, Buffer.alloc(8)) },
+    lastWrite: { t: 2, ts: new Timestamp(0n) },
   };
 }
 
@@ -161,7 +158,7 @@ describe('without a primary', () => {
 
   test('a repair removes the members that do not respond', () => {
     const facts = factsOf({ states });
-    expect(plan(facts)?.message).toMatch(/repair=2\.5$/);
+    expect(plan(facts)?.message).toMatch(/repair=2\.5`$/);
     const annotations = { 'databases.ordinal.dev/repair': '2.5' };
     const mongodb = { ...facts.mongodb, metadata: { ...facts.mongodb.metadata, annotations } };
     expect(plan({ ...facts, mongodb })?.action?.command).toMatchObject({
@@ -206,14 +203,10 @@ describe('volumes', () => {
     });
     const textAt = (nowMs: number, t: number) => {
       const context = { clock: { ...systemClock, now: () => nowMs }, divergedAfterMs: 30_000 };
-      const seen = divergenceOf(
-        mongodb,
-        { ordinal: 1, t, ts: new OpaqueBsonValue(17, Buffer.alloc(8)) },
-        context,
-      );
+      const seen = divergenceOf(mongodb, { ordinal: 1, t, ts: new Timestamp(0n) }, context);
       return planned({ ...back, facts: { diverged: new Map([[1, seen]]) } }).text;
     };
-    expect(textAt(30_000, 2)).toMatch(/^ResyncRequired: .* pvc\/data-shop-1 pod\/shop-1$/);
+    expect(textAt(30_000, 2)).toMatch(/^ResyncRequired: .* pvc\/data-shop-1 pod\/shop-1`$/);
     // It is too early, or a rollback has changed the last write.
     for (const text of [textAt(29_000, 2), textAt(30_000, 1)]) {
       expect(text).toBe('Waiting: shop-1 is in state REMOVED');
@@ -264,8 +257,6 @@ describe('volumes', () => {
 });
 
 describe('the readiness of a restarted member', () => {
-  const dateOf = (ms: number) =>
-    new OpaqueBsonValue(9, Buffer.from(BigInt64Array.of(BigInt(ms)).buffer));
   const REACHED = { observer: 0, stateStr: 'SECONDARY', ageMs: 1000, uptime: 4, gate: 'False' };
 
   test.each([
@@ -279,10 +270,10 @@ describe('the readiness of a restarted member', () => {
     const { observer, stateStr, ageMs, uptime, gate } = { ...REACHED, ...difference };
     const facts = factsOf({});
     const name = hostOf(facts.mongodb, 1);
-    const seen = { name, stateStr, lastHeartbeat: dateOf(100_000 - ageMs) };
+    const seen = { name, stateStr, lastHeartbeat: new Date(100_000 - ageMs) };
     const reports = new Map(facts.reports)
       .set(1, { state: 'SECONDARY', peers: [{ name, stateStr: 'SECONDARY', self: true, uptime }] })
-      .set(observer, { ...facts.reports.get(observer)!, date: dateOf(100_000), peers: [seen] });
+      .set(observer, { ...facts.reports.get(observer)!, date: new Date(100_000), peers: [seen] });
     const pod = { status: { conditions: [{ type: HEALTHY_READINESS_GATE, status: gate }] } } as Pod;
     expect(isMemberReady({ ...facts, reports, pods: new Map([[1, pod]]) }, 1)).toBe(expected);
   });
@@ -359,14 +350,14 @@ describe('a member that does not answer the operator', () => {
 });
 
 test('a member that has fallen off the oplog is reported as ResyncRequired, with the kubectl command to run', async () => {
-  const at = (seconds: bigint) => ({ t: 2, ts: timestamp(seconds << 32n) });
+  const at = (seconds: bigint) => ({ t: 2, ts: new Timestamp(seconds << 32n) });
   const primary = (async () => ({ cursor: { firstBatch: [at(100n)] } })) as RunCommand;
   const isBehind = (seconds: bigint) => hasOplogMovedPast(primary, at(seconds));
   expect(await Promise.all([99n, 100n, 0n].map(isBehind))).toEqual([true, false, false]);
 
   const diverged = new Map([[2, { lastWrite: '', since: '', hasLasted: true }]]);
   expect(planned({ states: { ...HEALTHY, 2: 'RECOVERING' }, facts: { diverged } }).text).toMatch(
-    /^ResyncRequired: shop-2 cannot catch up.*: kubectl delete -n ns pvc\/data-shop-2 pod\/shop-2$/,
+    /^ResyncRequired: shop-2 cannot catch up.*: `kubectl delete -n ns pvc\/data-shop-2 pod\/shop-2`$/,
   );
 });
 

@@ -2,8 +2,10 @@
 // cannot take the stream of a port-forward and would try to connect to the other members.
 import type { Duplex } from 'node:stream';
 import { connect } from 'node:tls';
+import { deserialize, serialize } from 'bson';
 import { logInByScram } from 'ordinalset';
-import { decode, encode, int32, type Document } from './bson.ts';
+
+export type Document = Record<string, unknown>;
 
 /** Runs one command at a time. If the server refuses it, the error has the server's `code`. */
 export type RunCommand = <T = Document>(command: Document, database?: string) => Promise<T>;
@@ -22,11 +24,12 @@ export function errorCode(error: unknown): number | undefined {
 }
 
 export function encodeMessage(document: Document, responseTo = 0): Buffer {
-  const body = encode(document);
+  const body = serialize(document, { ignoreUndefined: true });
+  const header = Buffer.alloc(HEADER_BYTES);
   const requestId = 1;
-  const flagBits = 0;
-  const header = [HEADER_BYTES + body.length, requestId, responseTo, OP_MSG, flagBits].map(int32);
-  return Buffer.concat([...header, Buffer.of(0), body]);
+  for (const [at, value] of [HEADER_BYTES + body.length, requestId, responseTo, OP_MSG].entries())
+    header.writeInt32LE(value, at * 4);
+  return Buffer.concat([header, body]);
 }
 
 export async function* readMessages(stream: Duplex): AsyncGenerator<Document, void> {
@@ -39,7 +42,7 @@ export async function* readMessages(stream: Duplex): AsyncGenerator<Document, vo
         throw new Error('the response is not in the MongoDB wire protocol');
       }
       if (buffered.length < size) break;
-      yield decode(buffered.subarray(HEADER_BYTES, size));
+      yield deserialize(buffered.subarray(HEADER_BYTES, size), { promoteBuffers: true });
       buffered = buffered.subarray(size);
     }
   }

@@ -144,7 +144,7 @@ export function discardCommand(
     `pvc/${claimName(mongodb, ordinal)}`,
     ...(pods.has(ordinal) ? [`pod/${podName(mongodb, ordinal)}`] : []),
   ]);
-  return `kubectl delete -n ${namespaceOf(mongodb)} ${objects.join(' ')}`;
+  return `\`kubectl delete -n ${namespaceOf(mongodb)} ${objects.join(' ')}\``;
 }
 
 export function foreignVolumes(facts: ObservedReplicaSet): Waiting | undefined {

@@ -11,7 +11,7 @@ const set = (metadata: object) => ({
 it('adopt warns how to change the Helm chart, and names the release if it is known', () => {
   const annotations = { 'meta.helm.sh/release-name': 'shop' };
   expect(helmWarning(set({ annotations }), 'StatefulSet')).toMatch(
-    /^Helm release shop still describes a StatefulSet.*v1alpha1 and kind: OrdinalSet.*--post-renderer ordinal.*unchanged values.*resource-policy=keep/,
+    /^Helm release shop still describes a StatefulSet.*v1alpha1 and kind: OrdinalSet.*--post-renderer ordinal.*ordinal integration helm DIR.*helm plugin install DIR.*unchanged values.*resource-policy=keep/,
   );
   const labels = { 'app.kubernetes.io/managed-by': 'Helm' };
   expect(helmWarning(set({ labels }), 'StatefulSet')).toContain('The Helm release still');

@@ -70,7 +70,9 @@ export function helmWarning(set: AnySet, from: AdoptOptions['from']): string | u
       : 'The set now has the annotation helm.sh/resource-policy=keep, so that such a mistake does not delete it.';
   return (
     `${whose} still describes a StatefulSet. ${change}, or pass \`--post-renderer ordinal\` to ` +
-    'every later upgrade. Make the first upgrade now, with the installed chart and unchanged values, ' +
+    'every later upgrade. Helm 4 needs a plugin for that: write it with ' +
+    '`ordinal integration helm DIR`, and install it with `helm plugin install DIR`. Helm 3 needs ' +
+    '`--post-renderer-args post-render` instead. Make the first upgrade now, with the installed chart and unchanged values, ' +
     'because Helm 3 silently drops any other change in it. ' +
     `Do not roll back to an earlier revision. ${protection}`
   );

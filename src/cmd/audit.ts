@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { systemClock } from '../core/base/clock.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
+import { linesText, columnsOf } from '../core/base/wrap-text.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { auditCluster } from '../tools/audit/audit-cluster.ts';
 import { auditMarkdown, auditSarif } from '../tools/audit/report/formats.ts';
@@ -11,8 +12,8 @@ import { viewOf, type AuditView } from '../tools/audit/report/view.ts';
 import { stepWriter } from '../tools/explain/write-step.ts';
 import { stepLines } from '../tools/lint/report/text.ts';
 import { errorText } from './command-line.ts';
-import { applyOptionsFile } from './options-file.ts';
-import { textTable } from './text-table.ts';
+import { fittedTable } from './fitted-table.ts';
+import { applyOptionsFile, type OptionsFile } from './options-file.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';
 
 interface AuditFlags extends ClusterOptions {
@@ -23,6 +24,13 @@ interface AuditFlags extends ClusterOptions {
 
 const LIMITS = { rows: 40, soundRows: 15, groupsOfRule: 5, hint: 'See --all.' };
 
+export const auditOptionsOf = (flags: AuditFlags, fromFile: OptionsFile | undefined) => ({
+  namespace: flags.namespace,
+  maxAgeMs: flags.maxAge,
+  accepted: fromFile?.acceptedInAudit ?? [],
+  acceptedGaps: fromFile?.acceptedUnread ?? new Map<string, string>(),
+});
+
 /** Returns the exit code. */
 export async function audit(command: Command): Promise<number> {
   const signal = untilInterrupted();
@@ -31,14 +39,7 @@ export async function audit(command: Command): Promise<number> {
     if (fromFile) warn(`using the options in ${fromFile.file}`);
     const flags = command.opts<AuditFlags>();
     const { client, namespace: ownNamespace } = openCluster(flags);
-    const options = {
-      namespace: flags.namespace,
-      ownNamespace,
-      maxAgeMs: flags.maxAge,
-      accepted: fromFile?.acceptedInAudit ?? [],
-      acceptedGaps: fromFile?.acceptedUnread ?? new Map<string, string>(),
-      write: stepWriter(flags),
-    };
+    const options = { ...auditOptionsOf(flags, fromFile), ownNamespace, write: stepWriter(flags) };
     const report = await auditCluster(options, { client, clock: systemClock, signal });
     const view = () => viewOf(report, flags.all ? undefined : LIMITS);
     const formats = {
@@ -57,6 +58,7 @@ export async function audit(command: Command): Promise<number> {
 }
 
 function auditText({ table, groups, notes, summary }: AuditView): string {
+  const columns = columnsOf(process.stdout);
   const paragraphs = [
     ...groups.map(({ severity, objects, rule, message, steps }) => [
       `${severity}: ${objects} [${rule}]`,
@@ -64,7 +66,9 @@ function auditText({ table, groups, notes, summary }: AuditView): string {
       ...steps.flatMap(stepLines),
     ]),
     [...notes, summary],
-  ].map((lines) => `${lines.map(terminalLine).join('\n')}\n`);
+  ].map((lines) => linesText(lines, columns));
   const rows = table.map((cells) => cells.map(terminalLine));
-  return [...(rows.length > 0 ? [textTable(rows)] : []), ...paragraphs].join('\n');
+  return [...(rows.length > 0 ? [fittedTable(rows, columns, 'VOLUME')] : []), ...paragraphs].join(
+    '\n',
+  );
 }

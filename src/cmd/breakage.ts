@@ -14,6 +14,7 @@ import {
   type FaultTarget,
 } from '../cluster/faults/inject-faults.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { humanDuration } from '../core/api/meta/duration.ts';
 import {
   FAULT_DESCRIPTIONS,
   selectedBreakages,
@@ -21,13 +22,12 @@ import {
 } from '../core/api/ordinal/breakage.ts';
 import { systemClock } from '../core/base/clock.ts';
 import { commandOf } from '../core/base/pure/command.ts';
+import { textTable } from '../core/base/pure/text-table.ts';
 import { parseTime } from '../core/base/pure/time.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { commandWriter } from '../core/shell/command-writer.ts';
-import { durationText } from '../tools/explain/explanation-text.ts';
 import { announceChange } from './chosen-cluster.ts';
 import { forecastNodeLoss } from './node-loss.ts';
-import { textTable } from './text-table.ts';
 
 export interface BreakOptions extends ClusterOptions, BreakageFlags, VolumeDamageFlags {
   readonly output: 'text' | 'json';
@@ -93,7 +93,7 @@ function printBroken(found: readonly BrokenObject[], { output }: BreakOptions): 
   const age = (since?: string) =>
     since === undefined
       ? 'now'
-      : durationText(Math.max(systemClock.now() - (parseTime(since) ?? 0), 0));
+      : humanDuration(Math.max(systemClock.now() - (parseTime(since) ?? 0), 0));
   const rows = all.map(({ object, namespace = '', breakage, since }) => [
     namespace,
     object,

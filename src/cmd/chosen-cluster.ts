@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { KubeconfigConnection } from '../core/client/connection/kubeconfig.ts';
 import type { OpenCluster } from '../core/client/open-cluster.ts';
-import { commandWriter } from '../core/shell/command-writer.ts';
+import { type CommandWriter, commandWriter } from '../core/shell/command-writer.ts';
 import { printStartMessage } from './first-line.ts';
 
 let running: Command | undefined;
@@ -13,8 +13,7 @@ export function rememberChosenCluster(program: Command): void {
 }
 
 /** Writes the commands in an error or a warning for that cluster. */
-export const forChosenCluster = (message: string): string =>
-  commandWriter(running?.optsWithGlobals() ?? {}).message(message);
+export const chosenWriter = (): CommandWriter => commandWriter(running?.optsWithGlobals() ?? {});
 
 /** `context staging (https://…)`. In a pod, there is only the server. */
 export function contextText({ connection }: Pick<OpenCluster, 'connection'>): string {

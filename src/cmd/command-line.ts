@@ -4,11 +4,10 @@ import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
 import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
 import { VERSION } from '../core/base/version.ts';
-import { withLocalInvocation } from '../core/shell/printed-commands.ts';
+import { withLocalInvocation } from '../core/shell/command-writer.ts';
 import { messageText } from '../core/shell/terminal-message.ts';
-import { forChosenCluster, rememberChosenCluster } from './chosen-cluster.ts';
+import { chosenWriter, rememberChosenCluster } from './chosen-cluster.ts';
 import { addExamples } from './examples-in-help.ts';
-import { answerTo, isMeantForKubectl } from './other-words.ts';
 import { policyNote } from './policy-note.ts';
 
 /**
@@ -46,7 +45,7 @@ export async function runCommandLine(
   try {
     if (process.argv.length <= 2) program.help(); // running without arguments is not an error
     const words = withCommandFirst(process.argv.slice(2));
-    assertKnown(program, words);
+    await assertKnown(program, words);
     await program.parseAsync(words, { from: 'user' });
   } catch (error) {
     process.stderr.write(errorText(error));
@@ -71,8 +70,8 @@ export function errorText(error: unknown): string {
   const { action, code } = error instanceof OrdinalError ? error : ({} as Partial<OrdinalError>);
   // The message may quote a name from a manifest, which must not control the terminal.
   const safe = (text: string) => text.split(/\r?\n/).map(terminalLine).join('\n');
-  const cause = safe(`ordinal: ${forChosenCluster(errorMessage(error))}`);
-  const remedy = action && safe(withLocalInvocation(forChosenCluster(action).replace(/\.$/, '')));
+  const cause = safe(`ordinal: ${chosenWriter().message(errorMessage(error))}`);
+  const remedy = action && safe(chosenWriter().remedy(action).replace(/\.$/, ''));
   return messageText({ cause, remedy, code }) + policyNote(errorMessage(error));
 }
 
@@ -94,12 +93,14 @@ function formatUsageErrors(command: Command): void {
  * Rejects a command of another tool with a hint to Ordinal's equivalent. Commander itself suggests
  * only similar spellings.
  */
-function assertKnown(program: Command, [typed = '', ...rest]: readonly string[]): void {
+async function assertKnown(program: Command, [typed = '', ...rest]: readonly string[]) {
   const isKnown = program.commands.some(
     (command) => command.name() === typed || command.aliases().includes(typed),
   );
-  const isOfKubectl = isMeantForKubectl(typed, rest);
-  const answer = isKnown && !isOfKubectl ? undefined : answerTo(typed);
+  // kubectl has commands with these two names too.
+  if (isKnown && typed !== 'run' && typed !== 'drain') return;
+  const { answerTo, isMeantForKubectl } = await import('./other-words.ts');
+  const answer = isKnown && !isMeantForKubectl(typed, rest) ? undefined : answerTo(typed);
   if (answer === undefined) return;
   const fault = isKnown
     ? `Ordinal lacks kubectl's command '${typed}'`

@@ -4,6 +4,7 @@ import type { PersistentVolumeClaim } from '../core/api/generated/types.ts';
 import { formatBinary } from '../core/api/meta/byte-size.ts';
 import { keyOf, nameOf, namespaceOf } from '../core/api/meta/object.ts';
 import { nodes, persistentVolumeClaims } from '../core/api/resources.ts';
+import { FULL_DISK, isDiskFull } from '../core/api/storage/full-disk.ts';
 import {
   capacityOf,
   percentagesOf,
@@ -12,11 +13,11 @@ import {
   type Usage,
 } from '../core/api/storage/volume-usage.ts';
 import { errorMessage } from '../core/base/errors.ts';
+import { textTable } from '../core/base/pure/text-table.ts';
 import type { Client } from '../core/client/client.ts';
 import { mountedClaims, readNodeSummary, type NodeSummary } from '../core/client/node-summary.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { printMessage } from '../core/shell/terminal-message.ts';
-import { textTable } from './text-table.ts';
 
 export interface DfOptions extends ClusterOptions {
   readonly allNamespaces: boolean;
@@ -30,6 +31,8 @@ export interface ClaimUsage extends Usage {
   readonly capacityBytes: number;
   /** The volume shares a file system with others, so only the shared free space is known. */
   readonly sharesFileSystem?: true;
+  /** The disk under the embedded cluster's volumes is full. */
+  readonly isDiskFull?: true;
   readonly pods: readonly string[];
 }
 
@@ -38,10 +41,26 @@ export async function df(options: DfOptions): Promise<void> {
   const { client, namespace } = openCluster(options);
   const place = options.allNamespaces ? {} : { namespace };
   const { items: claims } = await client.resource(persistentVolumeClaims).list(place);
-  const fills = claimUsagesOf(claims, await readNodeSummaries(client));
+  const summaries = await readNodeSummaries(client);
+  const measured = claimUsagesOf(claims, summaries);
+  const isFull = summaries.some(({ node }) => isDiskFull(node?.fs)) && (await isEmbedded(client));
+  const fills = isFull ? measured.map(onFullDisk) : measured;
   if (options.output === 'json') process.stdout.write(`${JSON.stringify(fills, null, 2)}\n`);
   else
     process.stdout.write(fills.length === 0 ? 'no PersistentVolumeClaims found\n' : table(fills));
+  if (isFull && options.output === 'text')
+    process.stdout.write(`\nWarning: ${FULL_DISK.message}; ${FULL_DISK.remedy}.\n`);
+}
+
+const onFullDisk = (fill: ClaimUsage): ClaimUsage => ({
+  ...fill,
+  ...(fill.availableBytes !== undefined && { availableBytes: 0 }),
+  isDiskFull: true,
+});
+
+async function isEmbedded(client: Client) {
+  const { readServerFacts } = await import('../tools/explain/read-facts.ts');
+  return (await readServerFacts(client)).isOrdinal === true;
 }
 
 /** A node that does not answer is reported, and does not affect the results of the others. */

@@ -7,8 +7,8 @@ import { processAbilities } from '../cluster/node/runtime/process/process-runtim
 import type { RuntimeAbilities } from '../cluster/node/runtime/runtime.ts';
 import { probeSandbox } from '../cluster/node/runtime/sandbox/probe-sandbox.ts';
 import { OrdinalError } from '../core/base/errors.ts';
+import { withLocalInvocation } from '../core/shell/command-writer.ts';
 import { isInPath } from '../core/shell/is-in-path.ts';
-import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { KUBECTL_MISSING_HINT } from './without-kubectl.ts';
 
 const WORDS: readonly [keyof Omit<RuntimeAbilities, 'notes'>, string][] = [
@@ -59,10 +59,10 @@ async function withoutLinux(): Promise<void> {
   const pods =
     found instanceof OrdinalError
       ? ['  no   pods', '', `${found.message}:`, `  ${found.action}`]
-      : [`  yes  pods: ordinal up runs the cluster in a container of ${found.command}`];
+      : [`  yes  pods: \`ordinal up\` runs the cluster in a container of ${found.command}`];
   const lines = [
     SYSTEM,
-    '  yes  a cluster without pods: ordinal up --nodes 0, and ordinalset/testing',
+    '  yes  a cluster without pods: `ordinal up --nodes 0`, and ordinalset/testing',
     '  yes  why, plan, backup, restore, controller and operators, for any cluster',
     ...pods,
     ...kubectlLines(),

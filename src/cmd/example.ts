@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { OrdinalError } from '../core/base/errors.ts';
-import { textTable } from './text-table.ts';
+import { textTable } from '../core/base/pure/text-table.ts';
 
 /** The examples folder, which is next to the bundle's folder. */
 const FOLDER = fileURLToPath(new URL('../examples', import.meta.url));

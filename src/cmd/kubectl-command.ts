@@ -1,6 +1,6 @@
 // A command that takes kubectl's spellings of its options, and refers to kubectl for the others.
 import { Command, Option, type ParseOptionsResult } from 'commander';
-import { withLocalInvocation } from '../core/shell/printed-commands.ts';
+import { withLocalInvocation } from '../core/shell/command-writer.ts';
 import { addClusterOptions } from './options.ts';
 import { answerToOption } from './other-words.ts';
 

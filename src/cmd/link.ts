@@ -16,12 +16,12 @@ import type { LinkScope } from '../core/api/multicluster/link-scope.ts';
 import type { TunnelAddress } from '../core/api/multicluster/link-tunnel.ts';
 import { errorMessage, OrdinalError } from '../core/base/errors.ts';
 import { commandOf } from '../core/base/pure/command.ts';
+import { textTable } from '../core/base/pure/text-table.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
 import { commandWriter, type WriterOptions } from '../core/shell/command-writer.ts';
-import { ordinalCommand } from '../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../core/shell/printed-commands.ts';
 import { announceChange } from './chosen-cluster.ts';
 import { terminalConfirmation } from './confirm.ts';
-import { textTable } from './text-table.ts';
 import { warn } from './until-interrupted.ts';
 
 export interface LinkOptions {
@@ -56,10 +56,10 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   announceChange(`${options.remove ? 'removing' : 'creating'} the link to ${name}`, cluster);
   if (options.remove) return await remove(own, name, options);
   if (name === ownName) {
-    const start = ordinalCommand('up', '--detach', '--name', 'two');
+    const start = quotedOrdinal('up', '--detach', '--name', 'two');
     const rename = linkCommand(options, 'two', '--other-kubeconfig', 'FILE');
     throw new OrdinalError('ORD_LINK', `"${name}" is the name of this cluster`, {
-      action: `start another cluster: ${start}; or give a name to a cluster on another machine: ${rename}`,
+      action: `start another cluster: ${start}; or give a name to a cluster on another machine: \`${rename}\``,
     });
   }
   const { address, server } = options;
@@ -67,7 +67,8 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   const wanted = options.allNamespaces ? 'all' : options.servicesOnly ? [] : options.namespaces;
   const created = await createLink(own, other, wanted);
   const links = await listLinks(own.client);
-  if (created.overlap !== undefined) warn(overlapText(created.overlap));
+  if (created.overlap !== undefined)
+    warn(overlapText(created.overlap), 'give one cluster another pod network, and link again');
   if (output === 'json') return listText(links, options);
   const made = links.find((listedLink) => listedLink.name === name);
   return `${madeText([own, other], made, created)}${grantedText(created.scope)}`;
@@ -77,7 +78,7 @@ const linkCommand = (cluster: WriterOptions, ...args: string[]) =>
   commandWriter(cluster).command(commandOf('ordinal', 'link', ...args));
 
 const overlapText = (range: string) =>
-  `warning: the pod networks overlap, because both clusters use ${range}. Members of a set cannot reach each other across this link, and get no DNS names for that; give one cluster another pod network, and link again`;
+  `warning: the pod networks overlap, because both clusters use ${range}. Members of a set cannot reach each other across this link, and get no DNS names for that`;
 
 function grantedText(scope: LinkScope): string {
   if (scope !== 'all' && scope.length === 0) {
@@ -133,7 +134,8 @@ async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise
 async function confirmSplit(sets: readonly string[], name: string): Promise<void> {
   if (sets.length === 0) return;
   warn(
-    `warning: these OrdinalSets span the link to ${name}: ${sets.join(', ')}. Without it, their members keep running, but may no longer reach each other, and the sets cannot be updated or deleted. To avoid that, first take ${name} out of their spec.clusters; linking again repairs them`,
+    `warning: these OrdinalSets span the link to ${name}: ${sets.join(', ')}. Without it, their members keep running, but may no longer reach each other, and the sets cannot be updated or deleted`,
+    `To avoid that, first take ${name} out of their spec.clusters; linking again repairs them`,
   );
   if ((await terminalConfirmation()?.('Remove the link anyway?')) === false)
     throw new OrdinalError('ORD_LINK', 'the removal was declined, and changed nothing');

@@ -198,7 +198,8 @@ function parse(option: Option, value: Json, folder: string): unknown {
 const SECTIONS = ['lint', 'check', 'audit', 'plan'];
 const FILE_MIB_MAX = 1;
 
-const warnAbout = (file: string, text: string) => warn(terminalLine(`${file}: ${text}`));
+const warnAbout = (file: string, text: string, remedy?: string) =>
+  warn(terminalLine(`${file}: ${text}`), remedy);
 
 /** Reads the top level of the options file, and the section of one command. */
 function readSections(file: string, command: string): Record<'top' | 'own', JsonObject> {
@@ -211,7 +212,7 @@ function readSections(file: string, command: string): Record<'top' | 'own', Json
   const [preamble = '', ...documents] = text.split(/^---(?=\s|$)/m);
   const hasContent = (part: string) => /^[ \t]*[^\s#%]/m.test(part);
   if (documents.slice(hasContent(preamble) ? 0 : 1).some(hasContent)) {
-    warnAbout(file, 'only the first YAML document is used; remove the line ---');
+    warnAbout(file, 'only the first YAML document is used', 'remove the line ---');
   }
   const own = content[command] ?? {};
   if (!isJsonObject(own)) {

@@ -33,13 +33,6 @@ export function durationOption(flag: string, description: string, value: string)
   return option.argParser(duration).default(duration(value), value);
 }
 
-/** Adds `--dry-run`, and its earlier name `--plan` as a hidden alias. */
-export function addDryRunOption(command: Command, description: string): Command {
-  return command
-    .option('--dry-run', description)
-    .addOption(new Option('--plan').implies({ dryRun: true }).hideHelp());
-}
-
 /** Adds the options of commands that reach volumes through helper pods. */
 export function addHelperOptions(command: Command): Command {
   const image =

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { answerTo, isMeantForKubectl } from './other-words.ts';
 
 test.each([
-  ['launch', 'Did you mean ordinal up?'],
-  ['images', 'Did you mean ordinal image ls?'],
+  ['launch', 'Did you mean `ordinal up`?'],
+  ['images', 'Did you mean `ordinal image ls`?'],
   ['create', 'ordinal apply -f FILE'],
   ['describe', 'ordinal why'],
   ['cordon', 'use kubectl cordon'],

@@ -76,7 +76,7 @@ export function answerTo(typed: string): string | undefined {
   if (ONLY_KUBECTL.split(' ').includes(typed))
     return `Ordinal has nothing like it, so use kubectl ${typed}.`;
   const found = Object.entries(WORDS).find(([, others]) => others.includes(typed));
-  return found && `Did you mean ordinal ${found[0]}?`;
+  return found && `Did you mean \`ordinal ${found[0]}\`?`;
 }
 
 /** Ordinal's way for the common options of kubectl that it lacks, by command and options. */

@@ -1,4 +1,6 @@
 // Prints text that comes from a backup.
+import { columnsOf, wrapText } from '../core/base/wrap-text.ts';
+import { fittedTable } from './fitted-table.ts';
 
 /**
  * Prints text with control characters replaced, because a backup may come from anywhere and must
@@ -6,6 +8,14 @@
  */
 export const printUntrusted = (text: string): void =>
   void process.stdout.write(text.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
+
+/** The same for sentences, which a terminal gets wrapped. */
+export const printFitted = (text: string): void =>
+  printUntrusted(wrapText(text, columnsOf(process.stdout)));
+
+/** A table with its header, which fits the terminal. */
+export const tableText = (table: readonly (readonly string[])[]): string =>
+  fittedTable(table, columnsOf(process.stdout));
 
 export interface OutputOption {
   readonly output?: 'text' | 'json';

@@ -1,7 +1,8 @@
 // Ctrl-C, SIGTERM and SIGHUP let a command clean up. A second Ctrl-C or SIGTERM ends it at once.
 import { OrdinalError } from '../core/base/errors.ts';
+import { type Warn } from '../core/base/pure/warning.ts';
 import { printMessage } from '../core/shell/terminal-message.ts';
-import { forChosenCluster } from './chosen-cluster.ts';
+import { chosenWriter } from './chosen-cluster.ts';
 
 export function untilInterrupted(): AbortSignal {
   const controller = new AbortController();
@@ -15,5 +16,8 @@ export function untilInterrupted(): AbortSignal {
 }
 
 /** Prints a warning, and lets the command continue. */
-export const warn = (message: string): void =>
-  printMessage(`ordinal: ${forChosenCluster(message)}`);
+export const warn: Warn = (message, remedy) =>
+  printMessage(
+    `ordinal: ${chosenWriter().message(message)}`,
+    remedy && chosenWriter().remedy(remedy),
+  );

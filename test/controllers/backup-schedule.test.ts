@@ -17,6 +17,7 @@ import {
 } from '../../src/core/api/resources.ts';
 import { snapshotDefinitions } from '../../src/core/api/snapshot/snapshot-definitions.ts';
 import { volumeSnapshotContents } from '../../src/core/api/snapshot/snapshot-resources.ts';
+import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { objectsOf } from '../../src/core/client/manifest-objects.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
@@ -235,7 +236,7 @@ test('the Jobs report retained temporary volumes and snapshots, and delete them 
     await deleteRetainedCopies(
       client,
       backup,
-      operationContextOf({ warn: (text) => warnings.push(text) }),
+      operationContextOf({ warn: (...warning: Warning) => warnings.push(warningLine(...warning)) }),
     );
     return warnings;
   };

@@ -15,6 +15,7 @@ import {
 } from '../../src/core/api/snapshot/snapshot-resources.ts';
 import { STORAGE_PROVISIONER } from '../../src/core/api/storage/volume-disk.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
+import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import {
@@ -45,7 +46,9 @@ async function setUp() {
     classes: new Map([[claim, { name: 'kept', retains: true }]]),
   };
   const warnings: string[] = [];
-  const work = operationContextOf({ warn: (text) => warnings.push(text) });
+  const work = operationContextOf({
+    warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
+  });
   return { namespace, claim, plan, warnings, work };
 }
 

@@ -25,6 +25,7 @@ import {
   statefulSets,
   storageClasses,
 } from '../../src/core/api/resources.ts';
+import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
 import {
@@ -77,7 +78,11 @@ test('a backup says that it lacks the members of a set in other clusters', async
   await cluster.create(ordinalSets, { metadata: { namespace, name: 'db' }, spec });
   const said: string[] = [];
   const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
-  await backup(open, { to, set: 'oset/db', warn: (text) => said.push(text) });
+  await backup(open, {
+    to,
+    set: 'oset/db',
+    warn: (...warning: Warning) => said.push(warningLine(...warning)),
+  });
   expect(said).toEqual([expect.stringContaining('db has members in other clusters')]);
 });
 
@@ -103,7 +108,7 @@ test('a restore continues past a rejected object, lists it, and can be repeated'
     from: to,
     set: 'sts/db',
     newNamespace,
-    warn: (text: string) => warnings.push(text),
+    warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
   };
   await expect(restore(open, options)).rejects.toMatchObject({ code: 'ORD_RESTORE' });
   expect(warnings.at(-1)).toMatch(/^not restored: Service limited-\d+\/db: .*exceeded quota/);
@@ -177,7 +182,7 @@ test('restoring a set without its Helm release gives a warning that names the re
     await restore(open, {
       from: join(to, name),
       set: subject,
-      warn: (text) => warnings.push(text),
+      warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
     });
     return warnings.join('\n');
   };
@@ -282,7 +287,12 @@ test('a running Job is restored as suspended, a finished Job is skipped, and war
   await backup(open, { to, set });
   const newNamespace = await cluster.namespace('jobs');
   const warnings: string[] = [];
-  await restore(open, { from: to, set, newNamespace, warn: (text) => warnings.push(text) });
+  await restore(open, {
+    from: to,
+    set,
+    newNamespace,
+    warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
+  });
   const { items } = await cluster.client.resource(jobs).list({ namespace: newNamespace });
   expect(items).toMatchObject([{ metadata: { name: 'billing' }, spec: { suspend: true } }]);
   expect(warnings.join()).toMatch(
@@ -349,7 +359,10 @@ test('a restore preview warns of a PVC whose manifest has a data source', async 
   ]);
   const warnings: string[] = [];
   const open = openCluster({ kubeconfig: cluster.kubeconfig });
-  await previewRestore(open, { from, warn: (text) => warnings.push(text) });
+  await previewRestore(open, {
+    from,
+    warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
+  });
   expect(warnings).toEqual([expect.stringMatching(/default\/clone .* spec.dataSourceRef/)]);
 });
 

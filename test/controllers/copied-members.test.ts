@@ -13,7 +13,7 @@ import {
   rabbitWith,
   type Layout,
 } from '../../src/tools/backup/restore/copies/members.fixture.ts';
-import type { RestoreOptions } from '../../src/tools/backup/restore/restore-options.ts';
+import type { RestoreOptions } from '../../src/tools/backup/restore/request/restore-options.ts';
 import { planRestore } from '../../src/tools/backup/restore/restore.ts';
 import { verifyBackup } from '../../src/tools/backup/verify/verify.ts';
 import { useCluster } from './control-plane.ts';

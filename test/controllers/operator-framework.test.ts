@@ -25,7 +25,7 @@ import {
   namespaces,
   pods,
   refuseForeign,
-  rightsOf,
+  permissionsOf,
   secrets,
   statefulSets,
   validatingWebhookConfigurations,
@@ -194,7 +194,7 @@ describe('a controller', () => {
   });
 
   test('gets RBAC rules that are derived from the kinds that it owns and watches', () => {
-    const lines = rightsOf(reading).map(
+    const lines = permissionsOf(reading).map(
       ({ resources, verbs }) => `${resources?.[0]} ${verbs.join()}`,
     );
     expect(lines).toEqual([

@@ -4,6 +4,7 @@ import { defineBuiltinResource } from '../../src/core/api/define-resource.ts';
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { horizontalPodAutoscalers } from '../../src/core/api/other-resources.ts';
 import { deployments, namespaces, statefulSets } from '../../src/core/api/resources.ts';
+import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { openCluster } from '../../src/index.ts';
 import { asOwner, findOwners } from '../../src/tools/owners/find-owners.ts';
 import { isSuspended, type Owner } from '../../src/tools/owners/plan/suspension.ts';
@@ -136,7 +137,11 @@ test('reassign refuses while Flux would recreate the PVC, and leaves it suspende
     suspendClaimOwners(
       claim,
       { namespace: 'wiki', from: 'files', to: 'new' },
-      { client: clientOf(), suspend, warn: (text) => warnings.push(text) },
+      {
+        client: clientOf(),
+        suspend,
+        warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
+      },
     );
   const command = `kubectl patch kustomizations.${GROUP} wiki -n default --type merge`;
   await expect(check(false)).rejects.toMatchObject({
@@ -167,7 +172,11 @@ test.each([
     await suspendClaimOwners(
       claim,
       { namespace: name, from: 'files', to: 'new' },
-      { client: clientOf(), suspend: true, warn: (warning) => warnings.push(warning) },
+      {
+        client: clientOf(),
+        suspend: true,
+        warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
+      },
     );
     expect(warnings.join('\n')).toMatch(text);
   },

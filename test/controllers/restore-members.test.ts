@@ -8,6 +8,7 @@ import {
   secrets,
   statefulSets,
 } from '../../src/core/api/resources.ts';
+import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { openCluster } from '../../src/index.ts';
 import { archiveReader } from '../../src/tools/backup/read/archive-reader.ts';
@@ -56,7 +57,7 @@ test('a restore in place warns of the Secrets that have changed since the backup
     planInPlace(
       openCluster({ kubeconfig: cluster.kubeconfig, namespace }),
       { backup, subject: { kind: 'StatefulSet', namespace, name: 'db' } },
-      operationContextOf({ warn: (text) => warnings.push(text) }),
+      operationContextOf({ warn: (...warning: Warning) => warnings.push(warningLine(...warning)) }),
     );
   await plan();
   expect(warnings).toEqual([]);

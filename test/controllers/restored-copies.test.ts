@@ -13,6 +13,7 @@ import {
   secrets,
   services,
 } from '../../src/core/api/resources.ts';
+import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
 import { ordinal } from '../e2e/support/server.ts';
@@ -59,7 +60,7 @@ async function shop(pod: PodSpec = { containers: [{ name: 'c', image: 'i' }] }) 
   const warnings: string[] = [];
   const from = join(root, namespace);
   const set = `namespace/${namespace}`;
-  const warn = (text: string) => void warnings.push(text);
+  const warn = (...warning: Warning) => void warnings.push(warningLine(...warning));
   await backup(open(), { to: from, set, warn });
   const copy = { namespace: `${namespace}-copy`, name: 'web' };
   const original = { from, set, warn };

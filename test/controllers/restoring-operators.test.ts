@@ -7,6 +7,7 @@ import { defineBuiltinResource } from '../../src/core/api/define-resource.ts';
 import { controllerReference } from '../../src/core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import { persistentVolumeClaims } from '../../src/core/api/resources.ts';
+import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
 import { until } from '../e2e/support/until.ts';
@@ -62,7 +63,15 @@ async function backUp(namespace: string) {
   const set = `namespace/${namespace}`;
   const said: string[] = [];
   await backup(open, { to: folder, set });
-  return { open, said, options: { from: folder, set, warn: (text: string) => said.push(text) } };
+  return {
+    open,
+    said,
+    options: {
+      from: folder,
+      set,
+      warn: (...warning: Warning) => said.push(warningLine(...warning)),
+    },
+  };
 }
 
 test('a restored Kafka is paused until its cluster ID is set, and a completed Restore object is skipped', async () => {

@@ -168,14 +168,27 @@ describe('the scheduler', () => {
     }
   });
 
-  it('SS-864: a recreated PVC of a scheduled member gets the node of that member', async () => {
+  it('SS-864: a recreated PVC of a scheduled member gets its node, and that of a member with nodeName does not', async () => {
     const namespace = await cluster.namespace('late');
     const spec = { nodeName: 'room-2' };
-    const member = podOf(namespace, 'web-0', { claim: 'data-web-0', spec });
-    const labels = { 'statefulset.kubernetes.io/pod-name': 'web-0' };
+    const member = (name: string, own: object) => {
+      const pod = podOf(namespace, name, { claim: `data-${name}`, spec: own });
+      const labels = { 'statefulset.kubernetes.io/pod-name': name };
+      return cluster.create(pods, { ...pod, metadata: { ...pod.metadata, labels } });
+    };
     await cluster.create(pods, podOf(namespace, 'plain', { claim: 'plain', spec }));
-    await cluster.create(pods, { ...member, metadata: { ...member.metadata, labels } });
-    for (const name of ['plain', 'data-web-0']) {
+    await member('web-1', spec);
+    const { metadata } = await member('web-0', {});
+    await cluster.client.resource(pods).createSubresource(
+      { namespace, name: 'web-0', subresource: 'binding' },
+      {
+        apiVersion: 'v1',
+        kind: 'Binding',
+        metadata: { name: metadata.name },
+        target: { name: 'room-2' },
+      },
+    );
+    for (const name of ['plain', 'data-web-1', 'data-web-0']) {
       const claim = claimOf(namespace, name, { storageClassName: 'local' });
       await cluster.create(persistentVolumeClaims, claim);
     }
@@ -186,6 +199,7 @@ describe('the scheduler', () => {
     };
     await cluster.eventually(() => state('data-web-0'), ['Bound', 'room-2']);
     expect(await state('plain')).toEqual(['Pending', undefined]);
+    expect(await state('data-web-1')).toEqual(['Pending', undefined]);
   });
 
   it('schedules hundreds of pods, each once, and no more on a node than it can hold', async () => {

@@ -9,6 +9,7 @@ import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { RESTORED_INVALID } from '../../src/core/api/ordinal/mistakes-policy.ts';
 import { namespaces, persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
 import { systemClock as clock } from '../../src/core/base/clock.ts';
+import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { adoptSet } from '../../src/statefulset/controller/adopt/adopt-set.ts';
 import { undo } from '../../src/statefulset/rollout/rollout.ts';
@@ -141,7 +142,11 @@ test('the admission policy does not block restoring a set that has never been va
   const warnings: string[] = [];
   const near = { ...open(), namespace };
   await backup(near, { to: root, set: 'oset/db' });
-  await restore(near, { from: root, newName: 'copy', warn: (text) => void warnings.push(text) });
+  await restore(near, {
+    from: root,
+    newName: 'copy',
+    warn: (...warning: Warning) => void warnings.push(warningLine(...warning)),
+  });
   expect(JSON.stringify(await api.get({ namespace, name: 'copy' }))).toContain('2GB');
   expect(warnings.join()).toContain('was invalid when it was backed up');
 });

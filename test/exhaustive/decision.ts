@@ -2,8 +2,8 @@
 // breaks its plan up into the single effects that reach the API one after the other.
 import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf } from '../../src/core/api/meta/object.ts';
-import { ordinalOf, revisionOf } from '../../src/statefulset/controller/plan/identity.ts';
-import { listedOrdinals } from '../../src/statefulset/controller/plan/ordinals.ts';
+import { listedOrdinals } from '../../src/core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf, revisionOf } from '../../src/core/api/ordinal/pod-identity.ts';
 import {
   currentRevisionOf,
   decideUpdateRevision,

@@ -26,7 +26,7 @@ const CASES = [
   { name: 'plain', at: 0.6, verb: 'restore', flags: ['--new-name', 'copy'] },
   { name: 'in-place', at: 2.6, verb: 'restore', flags: ['--in-place'] },
   { name: 'ordinal', at: 1.6, verb: 'restore', flags: ['--ordinal', '0'] },
-  { name: 'verify', at: 0.6, verb: 'restore', flags: ['--verify', '--without-isolation'] },
+  { name: 'verify', at: 0.6, verb: 'backup verify', flags: ['--without-isolation'] },
 ];
 
 const { values: options, positionals } = parseArgs({
@@ -120,7 +120,7 @@ async function storageOf(namespace, port) {
 async function ordinal(namespace, [verb, ...flags], port = minioPort) {
   const [location, variables] = await storageOf(namespace, port);
   const program = join(import.meta.dirname, '../../bin/ordinal.js');
-  const words = [program, verb, location, 'sts/app', '-n', namespace, ...flags];
+  const words = [program, ...verb.split(' '), location, 'sts/app', '-n', namespace, ...flags];
   const own = { ...env, ...variables };
   const running = run(process.execPath, words, { env: own, signal, timeout: COMMAND_MS_MAX });
   createInterface(running.child.stderr).on('line', (line) => log(`${namespace}: ${line}`));
@@ -159,7 +159,7 @@ async function prepare({ namespace, verb }) {
   await applying;
   const fill = `cd /data; head -c ${VOLUME_BYTES} /dev/urandom >db; date >small; sync -f .`;
   const checksum = await inPod(namespace, 'app-0', `${fill}; ${CHECKSUM}`);
-  if (verb === 'restore') {
+  if (verb !== 'backup') {
     await ordinal(namespace, ['backup']);
     await inPod(namespace, 'app-0', `${fill}; touch later`);
   }

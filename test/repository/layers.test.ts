@@ -11,6 +11,9 @@ import {
   mayImport,
   moduleOf,
   planFiles,
+  PLANNER,
+  plannerDoor,
+  plannerFilesOfExplain,
 } from './layers.ts';
 
 const files = sourceFiles();
@@ -41,6 +44,31 @@ test('every file is in a module that has an import rule', () => {
 
 test('modules import only what their rules allow', () => {
   expect(violations(product, mayUse)).toEqual([]);
+});
+
+const inPlanner = (names: readonly string[]) => names.map((name) => `src/${PLANNER}/${name}.ts`);
+
+test('the tools and commands reach the planner through its front door', () => {
+  const outside = product.filter(({ path }) => isIn(path, ['tools', 'cmd']));
+  const door = inPlanner(plannerDoor);
+  const usesDoor = (file: string, target: string) =>
+    isIn(file, ['tools/explain']) || !isIn(target, [PLANNER]) || door.includes(target);
+  expect(violations(outside, usesDoor)).toEqual([]);
+  const forwarding = product.filter(
+    ({ path, lines }) =>
+      door.includes(path) && lines.some((line) => /^export (type )?\{/.test(line)),
+  );
+  expect(forwarding.map(({ path }) => path)).toEqual([]);
+});
+
+test('tools/explain imports exactly the listed files of the planner, besides its front door', () => {
+  const imported = product
+    .filter(({ path }) => isIn(path, ['tools/explain']))
+    .flatMap((file) => importsOf(file).flatMap(({ target }) => target ?? []))
+    .filter((target) => isIn(target, [PLANNER]) && !inPlanner(plannerDoor).includes(target));
+  expect(new Set(imported)).toEqual(
+    new Set(inPlanner(Object.values(plannerFilesOfExplain).flat())),
+  );
 });
 
 test('each folder of src imports only the folders before it', () => {

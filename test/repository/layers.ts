@@ -1,5 +1,5 @@
-// The import rules of src/. Every rule names folders, never files. Widening a rule needs a decision
-// record (docs/decisions).
+// The import rules of src/. They name folders, except for the planner's front door. Widening a rule
+// needs a decision record (docs/decisions).
 
 /** The folders of src/. Each imports only those before it. */
 export const groups = ['core', 'statefulset', 'cluster', 'operator', 'tools', 'cmd'];
@@ -15,7 +15,7 @@ const tools = within('tools');
 
 const CLIENT = core('base', 'api', 'client', 'volume-guard');
 const WORKLOAD = [...CLIENT, 'core/workload'];
-const PLANNER = 'statefulset/controller/plan';
+export const PLANNER = 'statefulset/controller/plan';
 const SERVER_PARTS = [
   ...WORKLOAD,
   'core/pki',
@@ -48,6 +48,32 @@ const BACKUP_FLOORS = [
   'restore',
   'verify',
 ].map((floor) => `tools/backup/${floor}`);
+
+/** The same for tools/backup/restore. The files beside these folders may import all of them. */
+const RESTORE_FLOORS = [
+  'plan',
+  'live',
+  'objects',
+  'operators',
+  'waiting',
+  'blockers',
+  'claims',
+  'request',
+  'copies',
+  'isolated',
+  'prepare',
+  'creation',
+  'one-object',
+  'in-place',
+  'precautions',
+].map((floor) => `tools/backup/restore/${floor}`);
+const BELOW_RESTORE = [
+  ...BELOW_BACKUP,
+  ...BACKUP_FLOORS.slice(0, BACKUP_FLOORS.indexOf('tools/backup/restore')),
+];
+
+const rulesOfFloors = (floors: readonly string[], ground: readonly string[]) =>
+  Object.fromEntries(floors.map((floor, index) => [floor, [...ground, ...floors.slice(0, index)]]));
 
 /** The entry points and the command line. They may import everything, and nothing imports them. */
 export const entryModules = ['cmd', 'index', 'testing'];
@@ -100,12 +126,9 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   'tools/stops': [...WORKLOAD, 'core/volume-copy', PLANNER, 'tools/catalog'],
   'tools/members': [...WORKLOAD, 'tools/catalog'],
   'tools/backup': [...BELOW_BACKUP, ...BACKUP_FLOORS],
-  ...Object.fromEntries(
-    BACKUP_FLOORS.map((floor, index) => [
-      floor,
-      [...BELOW_BACKUP, ...BACKUP_FLOORS.slice(0, index)],
-    ]),
-  ),
+  ...rulesOfFloors(BACKUP_FLOORS, BELOW_BACKUP),
+  'tools/backup/restore': [...BELOW_RESTORE, ...RESTORE_FLOORS],
+  ...rulesOfFloors(RESTORE_FLOORS, BELOW_RESTORE),
   'tools/move': [...WORKLOAD, 'core/volume-copy', PLANNER, ...tools('backup', 'members', 'stops')],
   'tools/reassign': [...CLIENT, 'tools/owners'],
   'tools/lint': [...core('base', 'api'), 'cluster/apiserver', ...tools('catalog', 'owners/plan')],
@@ -146,6 +169,56 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...core('shell', 'user-files', 'volume-copy'),
     ...cluster('checkpoint', 'faults', 'host'),
     ...tools('backup', 'catalog', 'explain', 'lint'),
+  ],
+};
+
+/** What the tools and commands may import of the planner: its input, a plan, and an outlook. */
+export const plannerDoor = ['observed-set', 'plan', 'outlook'];
+
+/** `tools/explain` also runs the planner forward, and words its waits. Keep this list short. */
+export const plannerFilesOfExplain = {
+  'the input and the output of a plan': [
+    'snapshot',
+    'revisions',
+    'claims',
+    'leader/drain',
+    'leader/leader-record',
+    'rollout/group',
+  ],
+  'what a sync does around a plan': [
+    'acceptance/judge-edit',
+    'acceptance/retained-claims',
+    'acceptance/stalled-set',
+    'cache/pod-facts',
+    'status',
+  ],
+  'the waits': ['waits/gates', 'waits/waits'],
+  'a rollout that is held': [
+    'find-members',
+    'rollout/down-members',
+    'rollout/placement',
+    'rollout/trial',
+    'rollout/verify',
+  ],
+  'quorums, leaders and stops': [
+    'fencing/guard-container',
+    'leader/no-leader',
+    'membership/other-budgets',
+    'membership/quorum',
+    'rollout/conditions',
+    'stop/stop-record',
+  ],
+  'members that leave': [
+    'claim-changes',
+    'membership/leave',
+    'membership/restart-to-leave',
+    'membership/started-members',
+  ],
+  'edits of PVCs': [
+    'volumes/abandoned-migration',
+    'volumes/claim-edits',
+    'volumes/claim-writes',
+    'volumes/migration',
   ],
 };
 

@@ -2,11 +2,8 @@
 import { once } from 'node:events';
 import WebSocket from 'ws';
 import { startPage } from '../../bench/support/open-page.mjs';
-import type {
-  DashboardAction,
-  ProcessMessage,
-  Topics,
-} from '../../src/tools/dashboard/protocol.ts';
+import type { DashboardAction } from '../../src/tools/dashboard/action-protocol.ts';
+import type { ProcessMessage, Topics } from '../../src/tools/dashboard/protocol.ts';
 import type { TestNamespace } from '../scenarios/test-namespace.ts';
 import type { Outcome } from './stock-set.ts';
 
@@ -49,13 +46,19 @@ export class DashboardPage {
   /** Opens the action's dialog, and runs it. `losses` are those that the dialog asks about. */
   async press(action: DashboardAction): Promise<Outcome & { readonly losses: readonly string[] }> {
     const isManifest = action.type === 'apply' || action.type === 'edit';
-    const plans = isManifest ? (await this.#ask('check', action)).data.flat() : [];
+    const plans = isManifest
+      ? (await this.#ask('check', action)).data.flatMap(({ objects }) => objects)
+      : [];
     const previews = (await this.#ask('preview', action)).data;
     const losses = [...plans, ...previews].flatMap((one) => one.losses);
     const warnings = previews.flatMap((preview) => preview.warnings);
     const { data, error } = await this.#ask('run', action);
-    const notes = plans.flatMap((object) => object.notes);
-    const text = [...losses, ...warnings, ...notes, ...data, error ?? ''].join('\n');
+    const notes = plans.flatMap((object) => [
+      ...object.notes,
+      ...object.warnings.map(({ message }) => message),
+    ]);
+    const output = data.flatMap((event) => ('output' in event ? event.output : []));
+    const text = [...losses, ...warnings, ...notes, ...output, error ?? ''].join('\n');
     return { succeeded: error === undefined, text, losses };
   }
 
@@ -66,9 +69,12 @@ export class DashboardPage {
       const listen = (bytes: Buffer) => {
         const message = JSON.parse(bytes.toString()) as ProcessMessage;
         if (message.id !== id) return;
-        if ('data' in message) return void data.push(message.data as Topics[Name]['data']);
+        if ('data' in message) data.push(message.data as Topics[Name]['data']);
+        // A forecast follows the cluster, and never ends.
+        if ('data' in message && open !== 'check') return;
         this.#socket.off('message', listen);
-        resolve({ data, error: message.error });
+        this.#socket.send(JSON.stringify({ id, close: true }));
+        resolve({ data, error: 'end' in message ? message.error : undefined });
       };
       this.#socket.on('message', listen).send(JSON.stringify({ id, open, params }));
     });

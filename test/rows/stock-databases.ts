@@ -144,7 +144,7 @@ export const STOCK_DATABASES = { postgres, mariadb, redis, mongo };
 const atClickhouse = (query: string) =>
   `clickhouse-client -h 127.0.0.1 -n -q "create table if not exists ledger (mark String, id Int32) engine = MergeTree order by id; ${query}"`;
 
-const clickhouse: StockDatabase = {
+export const clickhouse: StockDatabase = {
   name: 'clickhouse',
   testImage: 'clickhouse',
   image: 'clickhouse/clickhouse-server:18.16',

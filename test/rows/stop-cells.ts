@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { AnySetSpec } from '../../src/core/api/ordinal/any-set.ts';
-import type { DashboardAction } from '../../src/tools/dashboard/protocol.ts';
+import type { DashboardAction } from '../../src/tools/dashboard/action-protocol.ts';
 import { DashboardPage } from './dashboard-page.ts';
 import { MEMBER, ROWS } from './stock-databases.ts';
 import { newWord, type Outcome, type StockSet } from './stock-set.ts';

@@ -13,6 +13,7 @@ import { chartUpgradeScenarios } from './chart-upgrades.ts';
 import { clusterScheduleScenario } from './cluster-schedule.ts';
 import type { Cluster } from './cluster.ts';
 import { controllerUpgradeScenario } from './controller-upgrade.ts';
+import { dashboardBackupsScenario } from './dashboard-backups.ts';
 import { databaseRecoveryScenarios } from './database-recoveries.ts';
 import { dividedEtcdScenario } from './divided-etcd.ts';
 import { everydayScenarios } from './everyday-commands.ts';
@@ -80,6 +81,7 @@ const written: readonly Scenario[] = [
   ...questionScenarios,
   ...everydayScenarios,
   postgresqlScenario,
+  dashboardBackupsScenario,
   mongodbScenario,
   fencingScenario,
   ...chartUpgradeScenarios,

@@ -74,7 +74,7 @@ export async function recoverDeletedRows(app: Recoverable): Promise<void> {
     !!namespace.pod(`${name}-2`)?.metadata.annotations?.['ordinal.dev/filled-from'];
   expect(await restoreTwice(app, ['--in-place'], isMarked)).toContain(`the data of ${name}-0, `);
   await app.expectBackedUp();
-  expect(await namespace.ordinal('restore', location, '--list')).toContain('replaced data');
+  expect(await namespace.ordinal('backup', 'list', location)).toContain('replaced data');
 }
 
 /** The member's volume is tied to a node that no longer exists. The node itself has to stay. */

@@ -90,9 +90,9 @@ export const retainedCopiesScenario: Scenario = {
 
     const job = await apiOf(cluster, ['db-backup', '-n', name], join(directory, 'kubeconfig'));
     const about = [join(directory, 'backups'), db.word, '-n', name, ...TIMEOUT];
-    const verify = ['--verify', '--without-isolation', `--new-namespace=${name}-db-verify`];
+    const verify = ['--without-isolation', `--new-namespace=${name}-db-verify`];
     await job.ordinal(['backup', ...about]);
-    await job.ordinal(['restore', ...about, ...verify, '--run=test -s /data/files/id']);
+    await job.ordinal(['backup', 'verify', ...about, ...verify, '--run=test -s /data/files/id']);
     await namespace.until('no temporary copy is left', async () => {
       return (await namesOf(kinds)).join() === before.join();
     });

@@ -38,15 +38,7 @@ async function backUpStopped(stage: Stage, word: string, claims: readonly string
 
 function verify({ cluster, namespace, directory }: Stage, word: string, ...more: string[]) {
   const isolation = cluster.kind === 'real' ? ['--without-isolation'] : [];
-  return namespace.ordinal(
-    'restore',
-    directory,
-    word,
-    '--verify',
-    ...isolation,
-    ...TIMEOUT,
-    ...more,
-  );
+  return namespace.ordinal('backup', 'verify', directory, word, ...isolation, ...TIMEOUT, ...more);
 }
 
 const stoppedSet: Scenario = {

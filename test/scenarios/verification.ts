@@ -35,7 +35,7 @@ export const verificationScenarios: readonly Scenario[] = [
       for (const _ of [1, 2]) await namespace.ordinal('backup', location, db.word, ...TIMEOUT);
       const before = db.identities([0, 1]);
 
-      const verify = ['restore', location, db.word, '--verify', '--keep=1', ...TIMEOUT];
+      const verify = ['backup', 'verify', location, db.word, '--keep=1', ...TIMEOUT];
       if (cluster.kind === 'real') {
         await expect(namespace.ordinal(...verify)).rejects.toThrow(
           'does not enforce NetworkPolicies',

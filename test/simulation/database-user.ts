@@ -4,8 +4,8 @@ import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view
 import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf } from '../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { isSurgeMember } from '../../src/core/api/ordinal/pod-identity.ts';
 import { pods } from '../../src/core/api/resources.ts';
-import { isSurgeMember } from '../../src/statefulset/controller/plan/identity.ts';
 import type { History } from './history.ts';
 import { ordinalOf } from './plan-rules.ts';
 import { runningOrdinals } from './random-database.ts';

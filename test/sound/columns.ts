@@ -14,7 +14,7 @@ import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/roll
 import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';
 import { reviewApply } from '../../src/tools/apply/review.ts';
 import { backup } from '../../src/tools/backup/create/backup.ts';
-import type { RestoreOptions } from '../../src/tools/backup/restore/restore-options.ts';
+import type { RestoreOptions } from '../../src/tools/backup/restore/request/restore-options.ts';
 import { planRestore, restore } from '../../src/tools/backup/restore/restore.ts';
 import { verifyBackup } from '../../src/tools/backup/verify/verify.ts';
 import { serversOfPod } from '../../src/tools/catalog/plan/data/servers.ts';

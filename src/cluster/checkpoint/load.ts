@@ -11,7 +11,7 @@ import {
 import { basename, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { ordinalCommand } from '../../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../../core/shell/printed-commands.ts';
 import { wantsContainer } from '../host/container/wants-container.ts';
 import {
   createDataDirectory,
@@ -75,7 +75,7 @@ export async function loadCheckpoint(file: string, asked: UpOptions & LoadOption
 }
 
 function clusterExists({ root }: DataDirectory, file: string): OrdinalError {
-  const reset = ordinalCommand('reset', '--to', file, ...clusterLocationArguments(root));
+  const reset = quotedOrdinal('reset', '--to', file, ...clusterLocationArguments(root));
   return new OrdinalError(
     'ORD_CHECKPOINT',
     `there is already a cluster in ${root}; nothing was changed`,

@@ -1,14 +1,20 @@
 // `ordinal apply`: checks manifests as `plan` does, and then creates or updates their objects.
-import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import { KindFinder } from '../../core/client/kind-finder.ts';
 import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
+import { askDashboard } from '../../core/shell/dashboard-channel.ts';
 import type { ManifestFile } from '../../core/user-files/read-manifests.ts';
 import { applyObjects } from '../../tools/apply/apply-objects.ts';
 import { manifestLineOfProblem } from '../../tools/apply/line-of.ts';
-import { inOrderOfApply, reviewApply, type ApplyReview } from '../../tools/apply/review.ts';
+import { findInOtherNamespaces } from '../../tools/apply/refused-manifests.ts';
+import {
+  inOrderOfApply,
+  reviewApply,
+  risksOf,
+  type ApplyReview,
+} from '../../tools/apply/review.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { contextText } from '../chosen-cluster.ts';
@@ -48,7 +54,9 @@ export async function apply(options: ApplyCommandOptions): Promise<void> {
   for (const { object, message } of [...review.warnings, ...review.losses, ...review.unchecked]) {
     warn(terminalLine(`warning: ${object}: ${message.replace(/^warning: /, '')}`));
   }
-  if (!options.allowDataLoss) assertKeepsData(review);
+  const losses = risksOf(review);
+  const isConfirmed = losses.length > 0 && (await askDashboard({ losses, doubts: [] }));
+  if (!options.allowDataLoss && !isConfirmed) assertKeepsData(review);
   const change = () =>
     applyObjects(cluster, manifests, {
       placeOf,
@@ -68,21 +76,16 @@ function placeIn(files: readonly ManifestFile[], manifest: KubernetesObject, pro
   return `${name === '-' ? 'standard input' : name}:${manifestLineOfProblem(text, manifest, problem)}`;
 }
 
-/** As kubectl does, so that `-n test` never changes an object in another namespace. */
 async function assertNamespace(
-  { client, namespace }: OpenCluster,
+  cluster: OpenCluster,
   manifests: readonly KubernetesObject[],
   placeOf: PlaceOf,
 ): Promise<void> {
-  const kinds = new KindFinder(client);
-  for (const other of manifests.filter(
-    (object) => !['', namespace].includes(namespaceOf(object)),
-  )) {
-    if ((await kinds.find(other))?.namespaced === false) continue;
-    const message = `${placeOf(other, '')}: ${kindAndNameOf(other)} is in the namespace ${namespaceOf(other)}, not in ${namespace}; nothing was applied`;
-    const action = 'omit --namespace, or remove the namespace from the manifest';
-    throw new OrdinalError('ORD_APPLY_REFUSED', message, { action });
-  }
+  const [other] = await findInOtherNamespaces(cluster, manifests);
+  if (!other) return;
+  const message = `${placeOf(other.manifest, '')}: ${other.reason}; nothing was applied`;
+  const action = 'omit --namespace, or remove the namespace from the manifest';
+  throw new OrdinalError('ORD_APPLY_REFUSED', message, { action });
 }
 
 function assertKeepsData({ losses, unchecked }: ApplyReview): void {

@@ -2,24 +2,26 @@
 import { canProvideResolver } from '../../cluster/host/resolver/provide-resolver.ts';
 import { findNssWrapper } from '../../cluster/node/runtime/process/resolver-variables.ts';
 import type { DaemonSet, Deployment } from '../../core/api/generated/types.ts';
+import { humanDuration } from '../../core/api/meta/duration.ts';
 import { nameOf, namespaceOf, uidOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { isStoppedObject } from '../../core/api/ordinal/stopped-objects.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { textTable } from '../../core/base/pure/text-table.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { columnsOf } from '../../core/base/wrap-text.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { AppliedObject } from '../../tools/apply/apply-objects.ts';
 import { awaitRollouts, type RolloutOutcome } from '../../tools/apply/await-rollouts.ts';
 import { hasRollout, isDatabase, mayRunPods } from '../../tools/apply/plan/workload-kinds.ts';
 import { readMembers, type AppliedMember } from '../../tools/apply/read-members.ts';
-import { durationText, explanationText, noteLine } from '../../tools/explain/explanation-text.ts';
+import { explanationText, noteLine } from '../../tools/explain/explanation-text.ts';
 import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch } from '../../tools/explain/watch.ts';
 import type { Explanation, WriteStep } from '../../tools/explain/written.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { eventLine } from '../explain/watch.ts';
-import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
 
 interface Following {
@@ -50,7 +52,7 @@ export async function followApply(
   );
   const onCause = (explanations: readonly Explanation[]) =>
     write(
-      `\n${explanationText(explanations, systemClock.now())}This may pass, so the wait continues for up to ${durationText(timeoutMs)} in all. Ctrl-C ends it, and the objects stay applied.\n\n`,
+      `\n${explanationText(explanations, systemClock.now(), columnsOf(process.stdout))}This may pass, so the wait continues for up to ${humanDuration(timeoutMs)} in all. Ctrl-C ends it, and the objects stay applied.\n\n`,
     );
   let applied: AppliedObject[];
   let outcomes: RolloutOutcome[];
@@ -98,7 +100,8 @@ async function printEvents(
 }
 
 async function printOutcome({ client }: OpenCluster, { object, is, explanations }: RolloutOutcome) {
-  if (is !== 'complete') write(`\n${explanationText(explanations, systemClock.now())}`);
+  if (is !== 'complete')
+    write(`\n${explanationText(explanations, systemClock.now(), columnsOf(process.stdout))}`);
   if (is === 'stuck' || is === 'late') return;
   const label = `${kindAndNameOf(object)} in ${namespaceOf(object)}`;
   const { readyReplicas, numberReady } =
@@ -143,6 +146,6 @@ function assertFinished(outcomes: readonly RolloutOutcome[], timeoutMs: number):
     throw new OrdinalError('ORD_ROLLOUT_FAILED', `the rollout of ${stuck} is stuck`, { action });
   }
   if (late === '') return;
-  const message = `the rollout of ${late} has not finished after ${durationText(timeoutMs)}`;
+  const message = `the rollout of ${late} has not finished after ${humanDuration(timeoutMs)}`;
   throw new OrdinalError('ORD_TIMEOUT', message, { action: `${action}, or raise --timeout` });
 }

@@ -28,6 +28,7 @@ import { backupViewsWithScope, namespacesIn } from '../../tools/backup/format/sc
 import { damagedVerificationsWarning } from '../../tools/backup/format/verifications.ts';
 import type { HistoryBreak } from '../../tools/backup/format/volume-record.ts';
 import { listBackups, type ListedBackup } from '../../tools/backup/read/read-backup.ts';
+import { backupPathOf } from '../../tools/backup/restore/request/restore-command.ts';
 import {
   staleBackups,
   unverifiedBackups,
@@ -51,8 +52,12 @@ import {
 } from '../../tools/backup/retention/select-listed.ts';
 import { isOnlySmaller } from '../../tools/backup/retention/volume-loss.ts';
 import { openLocation } from '../../tools/backup/storage/open-location.ts';
-import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
-import { textTable } from '../text-table.ts';
+import {
+  printJson,
+  printFitted as print,
+  tableText,
+  type OutputOption,
+} from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 
 export interface ListOptions extends ClusterOptions, OutputOption, RetentionPolicy {
@@ -115,7 +120,10 @@ export async function printBackups(
     .filter(isAsked)
     .map((namespace) => namespaceSummary(namespace, own));
   if (options.output === 'json')
-    printJson({ backups: summaries, ...(namespaces.length > 0 && { namespaces }) });
+    printJson({
+      backups: summaries.map((one) => ({ ...one, source: backupPathOf(from, one.name) })),
+      ...(namespaces.length > 0 && { namespaces }),
+    });
   else {
     printSummaries(summaries, namespaces, backups);
     printHolds(backups, { held, all }, scopes);
@@ -124,7 +132,7 @@ export async function printBackups(
     backups.map(({ name }) => name),
     nowMs,
   ))
-    warn(warning);
+    warn(...warning);
   if (maxAgeMs === undefined) return;
   const counted = selectForAgeCheck(named, { ...options, set }, { nowMs, here });
   if (groupByCluster(counted.judged).length > 1 && !here)
@@ -141,7 +149,7 @@ function printSummaries(
   backups: readonly ListedBackup[],
 ): void {
   const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION', 'CLUSTER'];
-  print(textTable([header, ...summaries.map(rowOf)]));
+  print(tableText([header, ...summaries.map(rowOf)]));
   printNamespaces(namespaces);
   for (const backup of backups) {
     for (const { what, reason } of backup.info?.leftOut ?? [])
@@ -210,7 +218,7 @@ function printNamespaces(namespaces: readonly ReturnType<typeof namespaceSummary
     summary.lastVerified ?? 'none',
   ]);
   print(
-    `\n${textTable([['NAMESPACE', 'IN THE LAST BACKUP', 'LAST COMPLETE', 'LAST VERIFIED'], ...rows])}`,
+    `\n${tableText([['NAMESPACE', 'IN THE LAST BACKUP', 'LAST COMPLETE', 'LAST VERIFIED'], ...rows])}`,
   );
 }
 

@@ -5,7 +5,13 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { countWithNoun } from '../../core/base/pure/text.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
+import {
+  askDashboard,
+  isRunByDashboard,
+  tellDashboard,
+} from '../../core/shell/dashboard-channel.ts';
 import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
+import type { RestoreResult } from '../../tools/backup/restore/creation/restore-result.ts';
 import { type CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
 import { MESH_KEYS } from '../../tools/backup/restore/isolated/without-mesh.ts';
 import { isForCopy, type RestoreDecision } from '../../tools/backup/restore/plan/decide-restore.ts';
@@ -14,19 +20,17 @@ import type {
   PreviousDataOptions,
   ReplacedData,
   RestoreOptions,
-} from '../../tools/backup/restore/restore-options.ts';
+} from '../../tools/backup/restore/request/restore-options.ts';
 import {
   previewRestore,
   type PreviewedObject,
 } from '../../tools/backup/restore/restore-preview.ts';
-import type { RestoreResult } from '../../tools/backup/restore/restore-result.ts';
 import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
 import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import { errorText } from '../command-line.ts';
 import { terminalConfirmation } from '../confirm.ts';
-import { printJson, printUntrusted as print } from '../print-untrusted.ts';
-import { textTable } from '../text-table.ts';
+import { tableText, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
 
@@ -65,13 +69,14 @@ export async function restoreFrom(
   const write = commandWriter(options);
   let replaced: { source: string; undo: readonly string[] } | undefined;
   const onReplaced = ({ source, undo }: ReplacedData) => {
+    tellDashboard({ undo });
     replaced = { source, undo: undo.map((args) => write.command({ program: 'ordinal', args })) };
   };
   const undoText = () =>
     replaced
       ? `The replaced data is kept. To undo this restore, run:\n  ${replaced.undo.join('\n  ')}\n`
       : '';
-  const confirm = terminalConfirmation(wanted.signal);
+  const confirm = terminalConfirmation(wanted.signal) ?? dashboardConfirmation();
   const { decision, result } = await decideAndRestore(cluster, {
     ...wanted,
     onReplaced,
@@ -111,6 +116,9 @@ export async function restoreFrom(
   );
   for (const line of result.toApplyAgain) print(`  ${line}\n`);
 }
+
+const dashboardConfirmation = (): RestoreOptions['confirm'] =>
+  isRunByDashboard() ? (_, reasons) => askDashboard(reasons) : undefined;
 
 function printObject(result: RestoreResult, { output }: RestoreCommandOptions): void {
   const { backup, object, existing } = result;
@@ -169,7 +177,11 @@ async function printPlan(
   cluster: OpenCluster,
   options: RestoreOptions & SourceOptions,
 ): Promise<void> {
-  const { backup, decision, objects: planned } = await previewRestore(cluster, options);
+  const {
+    backup,
+    decision,
+    objects: planned,
+  } = await previewRestore(cluster, options, dashboardConfirmation());
   const write = commandWriter(options);
   const objects = planned.map((object) => ({ ...object, remark: write.message(object.remark) }));
   if (options.output === 'json') {
@@ -186,7 +198,7 @@ async function printPlan(
     const scope = isClusterScoped ? 'cluster-scoped' : 'namespaced';
     return [action, object.kind, keyOf(object), scope, remark];
   };
-  print(textTable([['ACTION', 'KIND', 'NAME', 'SCOPE', 'REMARK'], ...objects.map(row)]));
+  print(tableText([['ACTION', 'KIND', 'NAME', 'SCOPE', 'REMARK'], ...objects.map(row)]));
   const created = objects.filter(({ action }) => action === 'create');
   const wide = created.filter(({ isClusterScoped }) => isClusterScoped);
   if (objects.some(({ action }) => action === 'conflict')) {

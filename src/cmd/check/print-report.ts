@@ -1,6 +1,7 @@
 // Prints the report of `ordinal check`, and writes its files.
 import { writeFileSync } from 'node:fs';
 import { styleText } from 'node:util';
+import { textTable } from '../../core/base/pure/text-table.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { CheckReport, StoreSummary } from '../../tools/check/plan/report.ts';
 import { htmlReport } from '../../tools/check/report/html.ts';
@@ -15,7 +16,6 @@ import {
   summaryRows,
 } from '../../tools/check/report/text.ts';
 import type { LintReport, WrittenApplication } from '../../tools/lint/report/report.ts';
-import { textTable } from '../text-table.ts';
 import type { CheckFlags } from './check-flags.ts';
 
 const printJson = (value: object) => process.stdout.write(`${JSON.stringify(value, null, 2)}\n`);

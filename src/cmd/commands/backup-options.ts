@@ -1,8 +1,9 @@
 // The options that `ordinal backup`, its subcommands and `ordinal restore` share.
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { MIN_READY_MS } from '../../core/workload/plan/working-pods.ts';
-import { isNamespaceOrPattern } from '../../tools/backup/plan/namespace-patterns.ts';
 import { duration, durationOption, nonEmpty, repeatable } from '../options.ts';
+
+const NAMESPACE_OR_PATTERN = /^[a-z0-9*]([a-z0-9*-]{0,61}[a-z0-9*])?$/;
 
 export const SOURCE_HELP =
   'a target of `ordinal backup`, for its latest backup, or one backup in it';
@@ -35,7 +36,7 @@ export const excludeNamespaceOption = (effect: string) =>
     '--exclude-namespace <name>',
     `${effect}, or those that match a pattern such as 'pr-*'; can be repeated`,
   ).argParser((name, earlier: string[] | undefined) => {
-    if (isNamespaceOrPattern(name)) return [...(earlier ?? []), name];
+    if (NAMESPACE_OR_PATTERN.test(name)) return [...(earlier ?? []), name];
     throw new InvalidArgumentError(
       'must be the name of one namespace, or a pattern with *; repeat the option for more',
     );

@@ -7,13 +7,7 @@ import {
   BACKUP_VERBS,
   readBackupArguments,
 } from '../../tools/backup/plan/backup-arguments.ts';
-import {
-  addHelperOptions,
-  addClusterOptions,
-  nonEmpty,
-  addDryRunOption,
-  outputOption,
-} from '../options.ts';
+import { addHelperOptions, addClusterOptions, nonEmpty, outputOption } from '../options.ts';
 import { outputWritten } from '../print-untrusted.ts';
 import {
   maxAgeOption,
@@ -87,10 +81,8 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
       )
       .action(run(async () => (await import('../backup/prune.ts')).releaseHeldBackup)),
   prune: (command) =>
-    addDryRunOption(
-      addRetentionOptions(addSelection(command, LOCATION_HELP), 'for each application'),
-      'show what would be deleted, and delete nothing',
-    )
+    addRetentionOptions(addSelection(command, LOCATION_HELP), 'for each application')
+      .option('--dry-run', 'show what would be deleted, and delete nothing')
       .description(
         'delete the backups that no --keep option keeps; with restic, also free their space and check a share of the data',
       )

@@ -2,16 +2,9 @@ import { expect, test } from 'vitest';
 import { BACKUP_FLAGS } from '../../tools/backup/plan/backup-arguments.ts';
 import { duration } from '../options.ts';
 import { backupCommand } from './backup.ts';
-import { restoreCommand } from './restore.ts';
 
 test('BACKUP_FLAGS, which audit uses to parse backup commands, matches the options of the backup command', () => {
   expect(backupCommand().options.map(({ flags }) => flags)).toEqual(BACKUP_FLAGS);
-});
-
-test('the help of restore does not list the legacy options', () => {
-  expect(restoreCommand().helpInformation()).not.toMatch(
-    /--(list|verify|plan|run|keep |extract-to)/,
-  );
 });
 
 test('a duration may have days', () => {

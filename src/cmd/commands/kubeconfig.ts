@@ -12,7 +12,7 @@ import {
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
-import { ordinalCommand } from '../../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../../core/shell/printed-commands.ts';
 import { dataDirOption, nameOption } from '../options.ts';
 
 export function kubeconfigCommand(): Command {
@@ -48,7 +48,7 @@ function readKubeconfig(dataDir: string): string {
   } catch (cause) {
     if (systemErrorCode(cause) !== 'ENOENT') throw cause;
     throw new OrdinalError('ORD_KUBECONFIG', `there is no cluster in ${root} yet`, {
-      action: `start one: ${ordinalCommand('up', '--detach', ...clusterLocationArguments(root))}`,
+      action: `start one: ${quotedOrdinal('up', '--detach', ...clusterLocationArguments(root))}`,
     });
   }
 }

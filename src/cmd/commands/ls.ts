@@ -1,8 +1,8 @@
 // Declares the arguments and options of `ordinal ls`.
 import { Command } from 'commander';
 import type { ListedCluster } from '../../cluster/host/lifecycle/list-clusters.ts';
+import { textTable } from '../../core/base/pure/text-table.ts';
 import { outputOption } from '../options.ts';
-import { textTable } from '../text-table.ts';
 
 export function lsCommand(): Command {
   return new Command('ls')

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal move`.
 import { Command, Option } from 'commander';
 import type { MoveCommandOptions } from '../move/move.ts';
-import { addClusterOptions, durationOption, nonEmpty, addDryRunOption } from '../options.ts';
+import { addClusterOptions, durationOption, nonEmpty } from '../options.ts';
 
 export function moveCommand(): Command {
   const command = new Command('move')
@@ -11,7 +11,7 @@ export function moveCommand(): Command {
       'what to move: sts/web, oset/web, or release/shop for all sets of a Helm release',
     )
     .requiredOption('--to <context>', 'context of the target cluster', nonEmpty);
-  addDryRunOption(command, 'show the steps, sizes and estimated downtime, and change nothing');
+  command.option('--dry-run', 'show the steps, sizes and estimated downtime, and change nothing');
   return addClusterOptions(command)
     .option(
       '--other-kubeconfig <file>',

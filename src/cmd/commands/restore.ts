@@ -1,13 +1,12 @@
 // Declares the arguments and options of `ordinal restore`.
 import { Command, Option } from 'commander';
-import type { LegacyRestoreOptions } from '../backup/earlier-spellings.ts';
+import type { RestoreCommandOptions } from '../backup/restore.ts';
 import {
   addClusterOptions,
   addHelperOptions,
   nonEmpty,
   repeatable,
   wholeNumber,
-  addDryRunOption,
   outputOption,
 } from '../options.ts';
 import { outputWritten } from '../print-untrusted.ts';
@@ -17,30 +16,12 @@ import {
   identityOption,
   allowFailedOption,
   minReadyOption,
-  maxAgeOption,
-  pathOption,
   shareCredentialsOption,
-  addVerificationOptions,
   excludeNamespaceOption,
 } from './backup-options.ts';
 
 /** The largest ordinal, which is an int32 in Kubernetes. */
 const ORDINAL_MAX = 2 ** 31 - 1;
-const RESTORE_OPTIONS = [
-  'ordinal',
-  'inPlace',
-  'newName',
-  'isolated',
-  'mayReachOriginal',
-  'allowDataLoss',
-  'ignorePlacement',
-  'suspend',
-  'storageClass',
-  'excludeNamespace',
-  'excludeKind',
-  'dryRun',
-  'abort',
-];
 
 export function restoreCommand(): Command {
   const command = new Command('restore')
@@ -58,34 +39,34 @@ export function restoreCommand(): Command {
     'restore the whole cluster, even if the newest backup is that of one application',
   );
   command.addOption(shareCredentialsOption());
-  addDryRunOption(command, 'show what would be created or overwritten, and change nothing');
+  command.option('--dry-run', 'show what would be created or overwritten, and change nothing');
   command.addOption(
     new Option(
       '--abort',
       'call off an interrupted restore that has not changed any data; it needs no source',
     ).conflicts('dryRun'),
   );
-  for (const option of earlierOptions()) command.addOption(option.hideHelp());
   return command
     .addOption(outputOption())
     .action(
       async (
         source: string | undefined,
         set: string | undefined,
-        options: LegacyRestoreOptions,
+        options: RestoreCommandOptions & { readonly allNamespaces?: boolean },
       ) => {
         if (source === undefined && !options.abort)
           command.error("error: missing required argument 'source'");
         if (options.allNamespaces && set !== undefined)
           command.error(`error: --all-namespaces cannot be used with ${set}`);
-        const waitsForPods = options.inPlace || options.verify;
-        if (!waitsForPods && command.getOptionValueSource('minReady') === 'cli') {
+        if (!options.inPlace && command.getOptionValueSource('minReady') === 'cli') {
           const { warn } = await import('../until-interrupted.ts');
           warn('warning: --min-ready has no effect on a restore that is not in place');
         }
-        const { restoreActionFor } = await import('../backup/earlier-spellings.ts');
+        const run = options.abort
+          ? (await import('../backup/abort.ts')).abort
+          : (await import('../backup/restore.ts')).restoreFrom;
         const { explainForbidden } = await import('../forbidden.ts');
-        await restoreActionFor(options)(source ?? '', set, options).catch(explainForbidden);
+        await run(source ?? '', set, options).catch(explainForbidden);
         await outputWritten();
         process.exit();
       },
@@ -158,25 +139,4 @@ function addRestoreOptions(command: Command): void {
     )
     .addOption(allowFailedOption())
     .addOption(minReadyOption('with --in-place, '));
-}
-
-/**
- * The legacy options of `ordinal restore`, which have since become subcommands of `ordinal backup`.
- */
-function earlierOptions(): Option[] {
-  const modes = [
-    ...['--list', '--release-hold', '--verify', '--list-files'].map((flag) => new Option(flag)),
-    new Option('--extract-to <folder>').argParser(nonEmpty),
-  ];
-  for (const mode of modes) {
-    const others = modes
-      .filter((option) => option !== mode)
-      .map((option) => option.attributeName());
-    mode.conflicts([
-      ...RESTORE_OPTIONS,
-      ...others,
-      ...(mode.long === '--verify' ? [] : ['newNamespace']),
-    ]);
-  }
-  return [...modes, maxAgeOption(), pathOption(), ...addVerificationOptions(new Command()).options];
 }

@@ -7,10 +7,11 @@ import { systemClock } from '../../core/base/clock.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { clusterPrograms } from '../../tools/dashboard/host/cluster-programs.ts';
+import { clusterPrograms, commandsEnded } from '../../tools/dashboard/host/cluster-programs.ts';
 import { openBrowser } from '../../tools/dashboard/host/open-browser.ts';
 import { isInForeground, isListening, readPageFile } from '../../tools/dashboard/host/page-host.ts';
 import { startPageServer } from '../../tools/dashboard/server/page-server.ts';
+import type { ContextAccess } from '../../tools/dashboard/session.ts';
 import type { LessonOnPage } from '../../tools/dashboard/topics/lesson-topics.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
@@ -30,16 +31,16 @@ export async function serveDashboard(
   options: UiOptions,
   { lesson, place = '' }: { lesson?: LessonOnPage; place?: string } = {},
 ): Promise<void> {
-  const opened: ReturnType<typeof openContext>[] = [];
-  const open = (context = options.context) => {
-    const access = openContext(context === undefined ? options : { ...options, context });
-    opened.push(access);
-    return access;
-  };
+  const open = (context = options.context) =>
+    openContext(context === undefined ? options : { ...options, context });
   const first = open();
   const { cluster } = first;
   const interrupted = once(untilInterrupted(), 'abort').then(() => undefined);
+  // Only a foreground job reads stdin, because a background job would be suspended for reading the
+  // terminal.
+  const takesEnter = process.stdin.isTTY && isInForeground();
   const server = await startPageServer({
+    takesEnter,
     port: options.port,
     random: systemRandom,
     readFile: readPageFile,
@@ -49,6 +50,7 @@ export async function serveDashboard(
   // long as the startup so far.
   let link = (await isListening(cluster.connection)) ? printLink(invite) : undefined;
   const { startDashboard } = await import('../../tools/dashboard/dashboard.ts');
+  const { commandSettings } = await import('./command-settings.ts');
   const starting = startDashboard({
     server,
     first: lesson ? { ...first, context: 'your lesson' } : first,
@@ -57,14 +59,12 @@ export async function serveDashboard(
     clock: systemClock,
     random: systemRandom,
     lesson,
+    settings: commandSettings,
     isOneNamespace: options.namespace !== undefined,
   });
   const dashboard = await Promise.race([starting, interrupted]);
   if (!dashboard) return;
   link ??= printLink(invite);
-  // Only a foreground job reads stdin, because a background job would be suspended for reading the
-  // terminal.
-  const takesEnter = process.stdin.isTTY && isInForeground();
   const again = takesEnter ? ' Press Enter for a new link.' : '';
   process.stderr.write(`The link works only once.${again} Press Ctrl-C to stop the dashboard.\n`);
   if (takesEnter) {
@@ -73,10 +73,10 @@ export async function serveDashboard(
   if (options.open) openBrowser(link);
   await interrupted;
   await dashboard.stop();
-  await Promise.all(opened.map(({ programs }) => programs.ended()));
+  await commandsEnded();
 }
 
-function openContext(options: ClusterOptions) {
+function openContext(options: ClusterOptions): ContextAccess & { contexts: readonly string[] } {
   const cluster = openCluster(options);
   // Pins the context by name, because the current context may change while the dashboard is open.
   const { context, contexts = [] } = cluster.connection as KubeconfigConnection;
@@ -87,6 +87,8 @@ function openContext(options: ClusterOptions) {
     cluster,
     programs: clusterPrograms(pinned),
     write: stepWriter(pinned),
+    flags: pinned,
+    reopen: () => openContext(pinned),
   };
 }
 

@@ -1,15 +1,16 @@
 // Formats forecasts for a terminal: first the changed fields, then the affected pods in rollout
 // order.
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
+import { humanDuration } from '../../core/api/meta/duration.ts';
 import type { Json } from '../../core/api/meta/object.ts';
-import { terminalLine } from '../../core/base/terminal-text.ts';
-import { availabilityText, durationText } from '../../tools/explain/explanation-text.ts';
+import { columnsOf, type Line, linesText } from '../../core/base/wrap-text.ts';
+import { availabilityText } from '../../tools/explain/explanation-text.ts';
 import type { Forecast } from '../../tools/explain/forecast.ts';
 import type { Rollout } from '../../tools/explain/plan/forecast/forecast-rollout.ts';
 import type { ForecastStep } from '../../tools/explain/plan/forecast/simulated-pods.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {
-  return forecasts.map(formatForecast).join('');
+  return linesText(forecasts.flatMap(forecastLines), columnsOf(process.stdout));
 }
 
 const CHANGES: Readonly<Record<Forecast['change'], string>> = {
@@ -22,11 +23,11 @@ const CHANGES: Readonly<Record<Forecast['change'], string>> = {
 const STALLED =
   'is invalid: `ordinal apply` refuses it, and where the API server stores it, the set is stalled';
 
-function formatForecast(forecast: Forecast): string {
+function forecastLines(forecast: Forecast): Line[] {
   const { object, namespace, change, fields, refusal, immutable = [], rollout } = forecast;
   const place = namespace === undefined ? '' : ` in ${namespace}`;
   const verdict = change === 'refused' && forecast.stall ? STALLED : CHANGES[change];
-  const lines = [`${object.toLowerCase()}${place} ${verdict}`];
+  const lines: Line[] = [`${object.toLowerCase()}${place} ${verdict}`];
   lines.push(...fields.slice(0, FIELDS_MAX).map((field) => `  ${fieldText(field, immutable)}`));
   if (fields.length > FIELDS_MAX) lines.push(`  and ${fields.length - FIELDS_MAX} more fields`);
   // The server's message is omitted if the immutable fields are marked, which is clearer, unless
@@ -36,11 +37,11 @@ function formatForecast(forecast: Forecast): string {
   if (forecast.untried !== undefined)
     lines.push(`  not validated by the API server: ${forecast.untried}`);
   for (const { how, commands } of forecast.wayAround ?? []) {
-    lines.push(`  → ${how}`, ...commands.map((command) => `      ${command}`));
+    lines.push(`  → ${how}`, ...commands.map((command) => ({ command: `      ${command}` })));
   }
   if (rollout) lines.push(...rolloutLines(rollout, (forecast.wayAround ?? []).length > 0));
   lines.push(...(forecast.notes ?? []).map((note) => `  ${note}`));
-  return `${lines.map(terminalLine).join('\n')}\n`;
+  return lines;
 }
 
 /** The maximum number of fields shown. `kubectl diff` shows them all. */
@@ -60,7 +61,7 @@ function valueText(value: Json | undefined): string {
   return line.length > VALUE_MAX ? `${line.slice(0, VALUE_MAX)}…` : line;
 }
 
-function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
+function rolloutLines(rollout: Rollout<string>, isAround: boolean): Line[] {
   const { steps, replicas, leastAvailable, takesMs, isMeasured, stuck } = rollout;
   const { newClaims, grownClaims, migratedClaims, mayRestart, runsHooks, waitingRemovals } =
     rollout;
@@ -69,7 +70,7 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   const isQuiet = steps.length === 0 && mayRestart.length === 0 && !waitingRemovals;
   const untouched = rollout.reachesEnd ? '  no pod is affected' : '  no pod is affected for now';
   const quiet = isAround ? '  after these steps, the set restarts no pod' : untouched;
-  const lines = isQuiet ? [quiet] : stepLines(steps);
+  const lines: Line[] = isQuiet ? [quiet] : stepLines(steps);
   if (isAround && !isQuiet) lines.unshift('  after these steps:');
   if (waitingRemovals) lines.push(`  the scale-down waits to remove ${listText(waitingRemovals)}`);
   if (newClaims.length > 0) lines.push(`  new PVCs: ${listText(newClaims)}`);
@@ -100,7 +101,7 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
   }
   if (runsHooks) lines.push('  the estimate excludes the hooks that run before a pod is deleted');
   for (const { how, commands } of stuck) {
-    lines.push(`  → ${how}`, ...commands.map((command) => `      ${command}`));
+    lines.push(`  → ${how}`, ...commands.map((command) => ({ command: `      ${command}` })));
   }
   return lines;
 }
@@ -110,7 +111,7 @@ const LISTED_MAX = 10;
 const listText = (names: readonly string[]) =>
   names.length <= LISTED_MAX ? names.join(', ') : `${names[0]} … ${names.at(-1)} (${names.length})`;
 
-const aboutText = (ms: number) => (ms < 1000 ? 'less than 1s' : `about ${durationText(ms)}`);
+const aboutText = (ms: number) => (ms < 1000 ? 'less than 1s' : `about ${humanDuration(ms)}`);
 
 const VERBS: Readonly<Record<ForecastStep['does'], string>> = {
   start: 'starts, ready after',
@@ -127,7 +128,7 @@ function stepLines(steps: readonly ForecastStep[]): string[] {
     // If no time is known to pass, the step that it waits for shows the order.
     const before = steps[index - 1];
     const isNext = before && before.atMs === atMs && before.turn < turn;
-    return `  ${index + 1}. after ${isNext ? before.pod : durationText(atMs)}: ${pod} ${verb}`;
+    return `  ${index + 1}. after ${isNext ? before.pod : humanDuration(atMs)}: ${pod} ${verb}`;
   });
   if (texts.length <= LISTED_MAX) return texts;
   const half = LISTED_MAX / 2;

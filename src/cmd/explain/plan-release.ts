@@ -1,7 +1,11 @@
 // `ordinal plan --release`: what upgrading an installed Helm release to a chart would do.
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
-import { releaseRecordSelector } from '../../core/api/meta/helm-release.ts';
+import {
+  HELM_RELEASE_NAME,
+  HELM_RELEASE_NAMESPACE,
+  releaseRecordSelector,
+} from '../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { configMaps, secrets as secretResource } from '../../core/api/resources.ts';
 import { decodeHelmRecord } from '../../core/archive/helm-record.ts';
@@ -9,14 +13,22 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { redact } from '../../tools/catalog/plan/hide-secrets.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../../tools/explain/forecast.ts';
 import { withHelmConflicts } from '../../tools/explain/helm-conflicts.ts';
+import { withInvalidObjects } from '../../tools/explain/helm-rejections.ts';
+import { withKeptReplicas } from '../../tools/explain/helm-replicas.ts';
 import { isHook } from '../../tools/lint/plan/application.ts';
 import type { UpgradeEffect } from '../../tools/lint/plan/effect/effect.ts';
 import { RECENT_HELM } from '../../tools/lint/plan/effect/helm-versions.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
 import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
 import { identityOf } from '../../tools/lint/plan/object-names.ts';
-import { inputError } from '../../tools/lint/render/application-source.ts';
+import {
+  inputError,
+  type ChartSource,
+  type ProcessContextWithFolder,
+} from '../../tools/lint/render/application-source.ts';
+import { readRelease } from '../../tools/lint/render/installed-release.ts';
 import { lintRelease } from '../../tools/lint/render/lint-in-cluster.ts';
+import type { RenderedRelease } from '../../tools/lint/render/render-release.ts';
 import {
   hasValues,
   resolveSources,
@@ -24,6 +36,7 @@ import {
 } from '../../tools/lint/render/resolve-sources.ts';
 import { effectOnSet } from '../../tools/owners/plan/recreation.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
+import { readConversion } from './converted-release.ts';
 
 export interface RemovedObject extends Pick<Forecast, 'object' | 'namespace' | 'fields'> {
   readonly change: 'delete' | 'keep';
@@ -39,54 +52,97 @@ const REUSES_VALUES =
   'this previews `helm upgrade --reset-then-reuse-values`; without that flag, --set and --values make Helm forget the installed values';
 
 export async function planRelease(flags: ApplicationFlags, setting: Setting) {
-  const { cluster, options } = setting;
   const folder = selfDeletingFolder();
   try {
     const tools = { signal: untilInterrupted(), environment: process.env, folder: folder.path };
-    const { current } = await resolveSources({ ...flags, namespace: cluster.namespace }, tools);
+    const { namespace } = setting.cluster;
+    const { current } = await resolveSources({ ...flags, namespace }, tools);
     if (current.kind !== 'chart') throw inputError('--release needs --chart');
     if (hasValues(flags)) warn(REUSES_VALUES);
-    const { result, previous, upgraded, secrets } = await lintRelease(current, setting, tools);
-    const applied = new Map(previous.map((object) => [identityOf(object), object]));
-    const appliedOf = (object: KubernetesObject) => applied.get(identityOf(object));
-    // Helm does not update the CRDs of a chart's crds folder, which are not in the release.
-    const wanted = upgraded.filter(
-      (object) =>
-        !isHook(object) && (object.kind !== 'CustomResourceDefinition' || appliedOf(object)),
-    );
-    const printed = result.findings.filter(({ accepted }) => accepted === undefined);
-    const given = printed.flatMap(({ steps }) =>
-      steps.map(({ how, commands = [] }) => ({ how, commands })),
-    );
-    const staying = new Set(wanted.map(identityOf));
-    const { live, effect } = result.change;
-    const dropped = previous.filter(
-      (object) =>
-        !isHook(object) && !staying.has(identityOf(object)) && live.has(identityOf(object)),
-    );
-    const manifests = wanted.map(managed);
-    const forecasts = await forecast(cluster.client, manifests, {
-      ...options,
-      appliedOf,
-      given,
-      pruned: dropped.filter((object) => leavingOf(object, effect).change === 'delete'),
-    });
-    const leaving = dropped.map((object) => leavingOf(object, effect));
-    const shown = forecasts.map((one) => ({
-      ...withStepsOf(printed, one),
-      fields: hidden(one.fields, secrets),
-    }));
-    // Helm 3 always merges on the client.
-    const [major] = result.change.renders.helmVersion ?? RECENT_HELM;
-    const isOnServer = major >= 4 && (await wasAppliedOnServer(cluster, current.release));
-    return {
-      result: { ...result, findings: withForecastDeletions(result, forecasts, setting.accepted) },
-      forecasts: isOnServer ? await withHelmConflicts(cluster.client, shown, manifests) : shown,
-      leaving,
-    };
+    return await forecastUpgrade(await lintUpgrade(current, setting, tools), setting);
   } finally {
     folder.remove();
   }
+}
+
+async function lintUpgrade(chart: ChartSource, setting: Setting, tools: ProcessContextWithFolder) {
+  const { cluster } = setting;
+  const { client } = cluster;
+  const installed = await readRelease(chart.release, cluster, tools);
+  const conversion = await readConversion(client, chart.release, installed);
+  const wasOnServer = await wasAppliedOnServer(cluster, chart.release);
+  // Helm 3 always merges on the client.
+  const isOnServerWith = ([major] = RECENT_HELM) => wasOnServer && major >= 4;
+  const asApplied = async ({ objects: upgraded, helmVersion }: RenderedRelease) =>
+    isOnServerWith(helmVersion)
+      ? await withKeptReplicas(client, { previous: installed.objects, upgraded })
+      : { previous: installed.objects, upgraded };
+  const source = { ...chart, postRender: conversion?.postRender };
+  const linted = await lintRelease(source, { ...setting, installed, asApplied }, tools);
+  const { helmVersion = RECENT_HELM } = linted.result.change.renders;
+  const postRenderer = conversion?.options(helmVersion[0]);
+  if (postRenderer)
+    warn(
+      `the release has been converted, so this previews an upgrade with \`${postRenderer.join(' ')}\`; do not upgrade without that`,
+    );
+  const result = { ...linted.result, postRenderer };
+  return { ...linted, result, chart, isOnServer: isOnServerWith(helmVersion) };
+}
+
+async function forecastUpgrade(
+  {
+    result,
+    previous,
+    upgraded,
+    secrets,
+    chart,
+    isOnServer,
+  }: Awaited<ReturnType<typeof lintUpgrade>>,
+  { cluster: { client }, options, accepted }: Setting,
+) {
+  const applied = new Map(previous.map((object) => [identityOf(object), object]));
+  const appliedOf = (object: KubernetesObject) => applied.get(identityOf(object));
+  // Helm does not update the CRDs of a chart's crds folder, which are not in the release.
+  const wanted = upgraded.filter(
+    (object) =>
+      !isHook(object) && (object.kind !== 'CustomResourceDefinition' || appliedOf(object)),
+  );
+  const isPrinted = (finding: Finding) => finding.accepted === undefined;
+  const given = result.findings
+    .filter(isPrinted)
+    .flatMap(({ steps }) => steps.map(({ how, commands = [] }) => ({ how, commands })));
+  const staying = new Set(wanted.map(identityOf));
+  const { live, effect } = result.change;
+  const dropped = previous.filter(
+    (object) => !isHook(object) && !staying.has(identityOf(object)) && live.has(identityOf(object)),
+  );
+  const manifests = wanted.map((object) => managed(object, chart));
+  const pruned = dropped.filter((object) => leavingOf(object, effect).change === 'delete');
+  const forecasts = await withInvalidObjects(
+    client,
+    await forecast(client, manifests, { ...options, appliedOf, given, pruned, isOnServer }),
+    { manifests, hooks: upgraded.filter(isHook), isOnServer },
+  );
+  const ofRules = withForecastDeletions(result, forecasts, accepted);
+  const findings = forecasts.some(({ isInvalid }) => isInvalid) ? ofRules.map(postponed) : ofRules;
+  const shown = forecasts.map((one) => ({
+    ...withStepsOf(findings.filter(isPrinted), one),
+    fields: hidden(one.fields, secrets),
+    ...(one.refusal && { refusal: redact(one.refusal, secrets) }),
+  }));
+  return {
+    result: { ...result, findings },
+    forecasts: isOnServer ? await withHelmConflicts(client, shown, manifests) : shown,
+    leaving: dropped.map((object) => leavingOf(object, effect)),
+  };
+}
+
+/** The commands prepare an upgrade that would then fail, and most of them stop the application. */
+function postponed(finding: Finding): Finding {
+  const { solved: _solved, ...rest } = finding;
+  if (!finding.steps.some(({ commands }) => commands?.length)) return finding;
+  const how = 'Correct the objects that would be rejected first, and then plan the upgrade again.';
+  return { ...rest, steps: [{ how }] };
 }
 
 /** Helm 4 keeps the method of the newest revision. */
@@ -118,10 +174,12 @@ function withStepsOf(findings: readonly Finding[], one: Forecast): Forecast {
   return { ...one, wayAround: [{ how, commands: [] }, ...wayAround] };
 }
 
-/** Helm gives this label to all objects. */
-function managed(object: KubernetesObject): KubernetesObject {
+/** Helm gives this label and these annotations to all objects. */
+function managed(object: KubernetesObject, { release, namespace }: ChartSource): KubernetesObject {
   const labels = { ...object.metadata.labels, 'app.kubernetes.io/managed-by': 'Helm' };
-  return { ...object, metadata: { ...object.metadata, labels } };
+  const owner = { [HELM_RELEASE_NAME]: release, [HELM_RELEASE_NAMESPACE]: namespace };
+  const annotations = { ...object.metadata.annotations, ...owner };
+  return { ...object, metadata: { ...object.metadata, labels, annotations } };
 }
 
 function hidden(fields: readonly FieldChange[], secrets: readonly string[]): FieldChange[] {

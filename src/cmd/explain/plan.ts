@@ -4,17 +4,15 @@ import { stringify } from 'yaml';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import { systemClock } from '../../core/base/clock.ts';
-import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { columnsOf, linesText } from '../../core/base/wrap-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { isInvalid, lintForPlan } from '../../tools/apply/lint-for-plan.ts';
 import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
-import type { ReleaseForecast } from '../../tools/explain/helm-conflicts.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
-import { InvalidManifestError } from '../../tools/lint/invalid-manifest-error.ts';
-import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
-import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
+import type { Acceptance } from '../../tools/lint/plan/finding.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
-import { lintApply } from '../../tools/lint/render/lint-in-cluster.ts';
 import {
   buildKustomization,
   hasValues,
@@ -49,23 +47,21 @@ export async function runPlan(command: Command): Promise<number> {
   const report = result && writeFindings(result, { ...flags, namespace, reusesValues });
   const entries = withFindings([...forecasts, ...leaving], report?.findings ?? []);
   const hasFindings = report && report.findings.length + report.accepted.length > 0;
+  const columns = columnsOf(process.stdout);
   const text = {
     json: () => `${JSON.stringify(entries, null, 2)}\n`,
     yaml: () => stringify(entries),
     text: () =>
       [
         forecastText(forecasts),
-        ...leaving.map((object) => `${terminalLine(removedObjectLine(object))}\n`),
-        hasFindings ? `\n${lintText(report)}` : '',
+        linesText(leaving.map(removedObjectLine), columns),
+        hasFindings ? `\n${lintText(report, {}, columns)}` : '',
       ].join(''),
   }[flags.output]();
   await new Promise<void>((resolve) => process.stdout.write(text, () => resolve()));
   if (forecasts.some(isInvalid)) return 1;
   return leaving.length === 0 && forecasts.every(({ change }) => change === 'none') ? 0 : 2;
 }
-
-const isInvalid = ({ change, immutable = [], conflicts }: ReleaseForecast) =>
-  change === 'refused' && immutable.length === 0 && !conflicts;
 
 async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]) {
   const manifests = await manifestsOf(flags);
@@ -79,24 +75,14 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   if (!manifests)
     return { ...(await planRelease(flags, { cluster, accepted, options })), namespace };
   const forecasts = await forecast(client, manifests, options);
-  // Skips the lint rules for invalid manifests, so that no finding advises deleting anything for a
-  // change that the server would reject.
-  if (forecasts.some(isInvalid)) return { forecasts, leaving: [], result: undefined, namespace };
-  // A lint error is only a warning, because the forecast and the exit code do not depend on the
-  // rules.
-  const result = await lintApply(manifests, { cluster, accepted }).catch((error: unknown) => {
-    const where =
-      error instanceof InvalidManifestError && error.isOfPrevious ? 'in the cluster, ' : '';
-    const problem = `the rules of \`ordinal lint\` were not applied: ${where}${errorMessage(error)}`;
-    warn(terminalLine(problem));
-    return undefined;
+  const result = await lintForPlan(manifests, {
+    cluster,
+    accepted,
+    forecasts,
+    isForReaders: flags.output === 'text',
+    warn: (problem) => warn(terminalLine(problem)),
   });
-  // Text output omits `upgrade-rejected`: the forecast already has the server's verdict and the
-  // workaround.
-  const isShown = ({ rule }: Finding) => flags.output !== 'text' || rule !== 'upgrade-rejected';
-  const findings = result && withForecastDeletions(result, forecasts, accepted).filter(isShown);
-  const shown = result && findings && { ...result, findings };
-  return { forecasts, leaving: [], result: shown, namespace };
+  return { forecasts, leaving: [], result, namespace };
 }
 
 /** Reads the manifests of `-f` or `-k`. Undefined for the upgrade of a Helm release. */

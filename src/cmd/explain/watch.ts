@@ -7,7 +7,7 @@ import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch as follow } from '../../tools/explain/watch.ts';
 import type { WhyOptions } from '../../tools/explain/why.ts';
-import { forChosenCluster } from '../chosen-cluster.ts';
+import { chosenWriter } from '../chosen-cluster.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { findObject, parseObjectArgument } from './named-object.ts';
 
@@ -64,5 +64,7 @@ export function eventLine(clusterEvent: ClusterEvent, atMs: number, withNamespac
   const place = withNamespace && namespace !== '' ? `${namespace}: ` : '';
   // Show tenths of a second, because a whole set can start in less than a second.
   const clock = `${time.toTimeString().slice(0, 8)}.${Math.floor(time.getMilliseconds() / 100)}`;
-  return terminalLine(`${clock} ${isTrouble ? '!' : ' '} ${place}${forChosenCluster(message)}`);
+  return terminalLine(
+    `${clock} ${isTrouble ? '!' : ' '} ${place}${chosenWriter().message(message)}`,
+  );
 }

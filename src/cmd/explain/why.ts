@@ -7,6 +7,7 @@ import { namespaces } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
+import { columnsOf } from '../../core/base/wrap-text.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { explanationText } from '../../tools/explain/explanation-text.ts';
@@ -15,7 +16,7 @@ import { whyConnection } from '../../tools/explain/why-connection.ts';
 import { why as explain, type WhyOptions } from '../../tools/explain/why.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import type { Explanation } from '../../tools/explain/written.ts';
-import { forChosenCluster } from '../chosen-cluster.ts';
+import { chosenWriter } from '../chosen-cluster.ts';
 import { customResourceOf, objectExists, findObject, parseObjectArgument } from './named-object.ts';
 import { connectionText, parseDestination } from './why-to.ts';
 
@@ -120,7 +121,7 @@ async function whyTo(
   const show = printer(options, {
     read: () => whyConnection(client, { from: { namespace, name }, to }),
     text: (report) =>
-      forChosenCluster(connectionText(`pod/${name} in ${namespace} → ${options.to}`, report)),
+      chosenWriter().message(connectionText(`pod/${name} in ${namespace} → ${options.to}`, report)),
   });
   await show();
   if (options.watch) await repeat(show, { client, namespace, kind: EXPLAINED_KINDS.Service });
@@ -153,7 +154,8 @@ function formatExplanations(
   kind: ResourceDefinition | undefined,
   namespace: string | undefined,
 ): string {
-  if (explanations.length > 0) return explanationText(explanations, systemClock.now());
+  if (explanations.length > 0)
+    return explanationText(explanations, systemClock.now(), columnsOf(process.stdout));
   if (kind) return `no ${kind.resource} were found\n`;
   const where = namespace === undefined ? '' : ` in namespace ${namespace}`;
   return `no StatefulSets or OrdinalSets were found${where}, and nothing else needs attention\n`;

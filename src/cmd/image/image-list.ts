@@ -10,7 +10,7 @@ import type { StoredImage } from '../../cluster/node/image/store/image-records.t
 import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
-import { textTable } from '../text-table.ts';
+import { textTable } from '../../core/base/pure/text-table.ts';
 
 const ID_LENGTH = 12;
 

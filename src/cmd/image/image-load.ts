@@ -50,6 +50,7 @@ function report({ image, names, isOld }: ImageLoadResult): void {
   );
   if (image.references.length > 0) return;
   printMessage(
-    'ordinal: pods cannot refer to an image without a name; load it again with --tag NAME',
+    'ordinal: pods cannot refer to an image without a name',
+    'load it again with --tag NAME',
   );
 }

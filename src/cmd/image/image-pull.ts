@@ -6,8 +6,8 @@ import { familiarReference, parseImageReference } from '../../cluster/node/image
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import { INTERRUPTED, onStopSignal } from '../../core/base/until-stopped.ts';
+import { progressLine } from '../progress-line.ts';
 import { shortId } from './image-list.ts';
-import { createProgressLine } from './progress-line.ts';
 
 /**
  * Resolves with the exit code, which is 1 if any pull failed. A failure does not stop the other
@@ -28,24 +28,30 @@ export async function pullImages(dataDir: string, names: readonly string[]): Pro
 
 async function pullOne(images: MachineImages, name: string, signal: AbortSignal): Promise<boolean> {
   const output = process.stderr;
-  const line = createProgressLine(name, { output, nowMs: () => performance.now() });
+  const show = progressLine();
+  show?.({ what: `pulling ${name}`, bytes: 0, totalBytes: undefined });
   try {
     const image = await images.pull({
       image: name,
       secrets: [],
       signal,
-      onProgress: (progress) => line.update(progress),
+      onProgress: ({ doneBytes: bytes, totalBytes }) =>
+        show?.({
+          what: `${bytes < totalBytes ? 'pulling' : 'unpacking'} ${name}`,
+          bytes,
+          totalBytes,
+        }),
       onWarning(text) {
-        line.end();
+        show?.(undefined);
         output.write(`ordinal: ${text}\n`);
       },
     });
-    line.end();
+    show?.(undefined);
     const about = `${shortId(image)}, ${formatBytes(image.sizeBytes)}`;
     process.stdout.write(`pulled ${familiarReference(parseImageReference(name))} (${about})\n`);
     return true;
   } catch (error) {
-    line.end();
+    show?.(undefined);
     if (!signal.aborted) output.write(`ordinal: ${errorMessage(error)}\n`);
     return false;
   }

@@ -5,7 +5,7 @@ import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { unlessAborted } from '../../core/client/abort.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
-import type { Lesson } from '../../tools/lesson/lesson.ts';
+import { isObserved, type Lesson } from '../../tools/lesson/lesson.ts';
 import { FAREWELL, STEPS, WELCOME } from '../../tools/lesson/steps.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { createLearner } from './learner.ts';
@@ -85,17 +85,18 @@ async function teach(lesson: Lesson, progress: Progress, signal: AbortSignal): P
   for (const { title, experiments } of STEPS.slice(progress.step - 1)) {
     say(heading(`Step ${progress.step} of ${STEPS.length}: ${title}`));
     for (const experiment of experiments) {
-      // Prepares while the learner reads. A failure recurs in `run`, which reports it.
-      lesson.prepare(experiment.id).catch(() => {});
       say(questionText(experiment));
       const guess = await learner.guess(experiment.choices.length);
       if (guess === 'quit') return false;
       say('\n');
       if (experiment.laterWords) say(`${glossaryText(experiment.laterWords)}\n`);
+      say('  The cluster is being reset…\n');
       const findings = await lesson.run(experiment.id, (event) => say(eventText(event)));
       say(answerText(experiment, guess, findings));
-      progress.guesses += Number(guess !== undefined);
-      progress.right += Number(guess === experiment.answer);
+      if (isObserved(findings)) {
+        progress.guesses += Number(guess !== undefined);
+        progress.right += Number(guess === experiment.answer);
+      }
       progress.untrue.push(...findings.filter(({ holds }) => !holds).map(({ claim }) => claim));
       if ((await learner.pause()) === 'quit') return false;
     }

@@ -1,12 +1,13 @@
 // The parts of the lesson as text for a terminal.
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { hangingLines } from '../../core/base/wrap-text.ts';
 import { isInPath } from '../../core/shell/is-in-path.ts';
 import { ordinalEquivalent } from '../../core/shell/ordinal-equivalent.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { commandText } from '../../tools/explain/written.ts';
 import { type LessonCommand, type LessonEvent } from '../../tools/lesson/experiment-operations.ts';
 import type { Experiment } from '../../tools/lesson/experiment.ts';
-import type { Finding } from '../../tools/lesson/lesson.ts';
+import { isObserved, type Finding } from '../../tools/lesson/lesson.ts';
 import { MANIFESTS } from '../../tools/lesson/manifests.ts';
 
 /** Longer lines are hard to read. */
@@ -14,14 +15,8 @@ const WIDTH_MAX = 88;
 
 /** Wraps text between words, and indents later lines by the length of `lead`. */
 export function paragraph(text: string, lead = ''): string {
-  const width = Math.min(process.stdout.columns || WIDTH_MAX, WIDTH_MAX) - lead.length;
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last === undefined || last.length + word.length >= width) lines.push(word);
-    else lines[lines.length - 1] = `${last} ${word}`;
-  }
-  return `${lead}${lines.join(`\n${' '.repeat(lead.length)}`)}\n`;
+  const width = Math.min(process.stdout.columns || WIDTH_MAX, WIDTH_MAX);
+  return `${hangingLines(text, width, { lead }).join('\n')}\n`;
 }
 
 export function heading(title: string): string {
@@ -59,6 +54,9 @@ export function eventText(event: LessonEvent): string {
   return event.lines.map((line) => `    ${terminalLine(line)}\n`).join('');
 }
 
+const NO_RESULT =
+  'No result: the experiment did not go as it should, perhaps because the cluster was changed. It does not count for or against your guess.';
+
 export function answerText(
   { choices, answer, mistake, moral }: Experiment,
   guess: number | undefined,
@@ -67,10 +65,14 @@ export function answerText(
   const verdict =
     guess === undefined ? 'The answer' : guess === answer ? 'Right' : `Not ${guess + 1}, but`;
   const kinds = { belief: 'A common misconception', habit: 'A common mistake' };
+  const seen = findings.map(({ claim, holds }) =>
+    paragraph(claim, holds ? '  ✓ ' : '  ✗ Not observed: '),
+  );
+  if (!isObserved(findings)) return ['\n', paragraph(NO_RESULT), ...seen, '\n'].join('');
   return [
     '\n',
     paragraph(`${verdict}: ${answer + 1}) ${choices[answer]}`),
-    ...findings.map(({ claim, holds }) => paragraph(claim, holds ? '  ✓ ' : '  ✗ Not observed: ')),
+    ...seen,
     '\n',
     mistake ? paragraph(`${kinds[mistake.kind]}: ${mistake.text}.`) : '',
     paragraph(moral),

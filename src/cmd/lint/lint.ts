@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
+import { columnsOf } from '../../core/base/wrap-text.ts';
 import { InvalidManifestError } from '../../tools/lint/invalid-manifest-error.ts';
 import { unusedEntries } from '../../tools/lint/plan/acceptance.ts';
 import type { ProcessContextWithFolder } from '../../tools/lint/render/application-source.ts';
@@ -57,7 +58,7 @@ export async function lint(command: Command): Promise<number> {
     const report = withAcceptEntries(found, options?.file ?? OPTIONS_FILE);
     const view = { folds: flags.all !== true };
     const formats = {
-      text: () => lintText(report, view),
+      text: () => lintText(report, view, columnsOf(process.stdout)),
       json: () => `${JSON.stringify(report, null, 2)}\n`,
       markdown: () => lintMarkdown(report, view),
       sarif: () => lintSarif(report, places?.()),

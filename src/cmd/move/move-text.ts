@@ -7,7 +7,7 @@ import type { MoveEvent } from '../../tools/move/move-options.ts';
 import type { MoveRequest } from '../../tools/move/move-state.ts';
 import type { MemberForecast } from '../../tools/move/plan/forecast.ts';
 import type { Preview, ReleasePreview } from '../../tools/move/preview.ts';
-import { textTable } from '../text-table.ts';
+import { tableText } from '../print-untrusted.ts';
 
 /**
  * The bandwidth that estimates assume. A dry run changes nothing, so it cannot measure the
@@ -82,10 +82,10 @@ export function planText(
       ? `Objects to create in ${to.name} if they are missing: ${objects.join(', ')}\n`
       : '',
     classesText(previews, to.name),
-    `\n${textTable([['MEMBER', 'PVCS', 'DATA', 'COPY', 'DOWNTIME', 'STEPS'], ...rows])}\n`,
+    `\n${tableText([['MEMBER', 'PVCS', 'DATA', 'COPY', 'DOWNTIME', 'STEPS'], ...rows])}\n`,
     `${formatBytes(sum(({ bytes }) => bytes))} in about ${total}, `,
     `at ${formatBytes(ASSUMED_BYTES_PER_SECOND)}/s if members start as fast as they did last time.\n`,
-    `${from.name} keeps ${previews.length > 1 ? 'the sets without members, and their' : 'the set without members, and its'} PVCs, until you delete them.\n`,
+    `The cluster ${from.name} keeps ${previews.length > 1 ? 'the sets without members, and their' : 'the set without members, and its'} PVCs, until you delete them.\n`,
     ...remarks.map((remark) => `Warning: ${remark}\n`),
   ].join('');
 }

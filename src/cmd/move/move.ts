@@ -6,6 +6,7 @@ import { programPath } from '../../cluster/host/program-path.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { withoutRepeats } from '../../core/base/pure/warning.ts';
 import { nameSuffix, systemRandom } from '../../core/base/random.ts';
 import type { KubeconfigConnection } from '../../core/client/connection/kubeconfig.ts';
 import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
@@ -36,6 +37,7 @@ import { contextText } from '../chosen-cluster.ts';
 import { terminalConfirmation } from '../confirm.ts';
 import { claimUsagesOf, readNodeSummaries } from '../df.ts';
 import { printStartMessage } from '../first-line.ts';
+import { printFitted } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
 import { finishedMoveText, type ClusterAccess } from './result-text.ts';
@@ -89,8 +91,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const settings = settingsOf(options);
   let passed = 0;
   const onPassed = (bytes: number) => void (passed += bytes);
-  const said = new Set<string>();
-  const warnOnce = (text: string) => said.size < said.add(text).size && warn(text);
+  const warnOnce = withoutRepeats(warn);
   const signal = AbortSignal.any([untilInterrupted(), silence.signal]);
   const work = { signal, warn: warnOnce, image, timeoutMs: options.timeout };
   const agent = readFileSync(programPath('move-agent'));
@@ -98,7 +99,9 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const operationsOf = (set: SetName, until = signal) =>
     helperPodOperations({ ...work, signal: until, clusterOf, set, agent, onPassed });
   if (options.dryRun)
-    return print(commandWriter(options).message(await planOf(request, settings, operationsOf)));
+    return printFitted(
+      commandWriter(options).message(await planOf(request, settings, operationsOf)),
+    );
 
   // This interval also keeps the process alive, which timers of the system clock do not.
   setInterval(() => {

@@ -4,8 +4,10 @@ import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { commandOf } from '../../core/base/pure/command.ts';
 import { append } from '../../core/base/pure/lists.ts';
+import { columnsOf, linesText } from '../../core/base/wrap-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
+import { askDashboard } from '../../core/shell/dashboard-channel.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { ChangeReview } from '../../tools/apply/review-change.ts';
 import { truncatedListText } from '../../tools/explain/plan/reason.ts';
@@ -27,8 +29,15 @@ export async function confirmRisks(
 ): Promise<LossReason> {
   for (const warning of warnings) printNote(`warning: ${warning}`);
   if (risks.length > 0) printNote('warning: if this command goes ahead:');
-  for (const risk of risks) printNote(`  ${risk}`);
-  if (risks.length === 0 || allowDataLoss || (await terminalConfirmation()?.('Continue?'))) {
+  process.stderr.write(
+    linesText(
+      risks.map((risk) => `  ${risk}`),
+      columnsOf(process.stderr),
+    ),
+  );
+  const confirm = async () =>
+    (await terminalConfirmation()?.('Continue?')) ?? askDashboard({ losses: risks, doubts: [] });
+  if (risks.length === 0 || allowDataLoss || (await confirm())) {
     return { is: 'asked', by: 'the command, and its confirmation or --allow-data-loss' };
   }
   throw new OrdinalError('ORD_DATA_LOSS', 'nothing was changed, because data could be lost', {

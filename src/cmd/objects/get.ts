@@ -4,6 +4,7 @@ import { jsonText, parseExact } from '../../core/api/meta/exact-json.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { encodeYaml } from '../../core/archive/yaml-writer.ts';
 import { systemClock as clock } from '../../core/base/clock.ts';
+import { textTable } from '../../core/base/pure/text-table.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
@@ -22,7 +23,6 @@ import {
 } from '../../tools/objects/select-objects.ts';
 import { watchSelection } from '../../tools/objects/watch-selection.ts';
 import { reachCluster } from '../reach-cluster.ts';
-import { textTable } from '../text-table.ts';
 import { printNote, reportRefusal, write } from './output.ts';
 
 type ObjectFormat = 'yaml' | 'json' | 'name';

@@ -1,5 +1,6 @@
 // Says why a rollout that is being followed does not go on.
 import { sleep } from '../../core/base/clock.ts';
+import { columnsOf } from '../../core/base/wrap-text.ts';
 import type { RolloutTarget } from '../../statefulset/rollout/rollout.ts';
 import type { WriteStep } from '../../tools/explain/written.ts';
 
@@ -27,7 +28,7 @@ export async function explainWaits(target: RolloutTarget, writeStep: WriteStep):
           .map(({ reason }) => `${report.object} ${reason}`),
       );
     if (causes.some((cause) => !told.has(cause)))
-      process.stderr.write(explanationText(answers, clock.now()));
+      process.stderr.write(explanationText(answers, clock.now(), columnsOf(process.stderr)));
     for (const cause of causes) told.add(cause);
   }
 }

@@ -8,11 +8,12 @@ import { statefulSets } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
+import { textTable } from '../../core/base/pure/text-table.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { parseObjectArguments } from '../../core/client/object-words.ts';
 import { printMessage } from '../../core/shell/terminal-message.ts';
+import { templateAtRevision } from '../../core/workload/plan/revision-data.ts';
 import { manifestText } from '../../operator/framework/manifest-text.ts';
-import { templateAtRevision } from '../../statefulset/controller/plan/revisions.ts';
 import { verifiedRolloutState } from '../../statefulset/rollout/checked-state.ts';
 import {
   failureOf,
@@ -29,9 +30,8 @@ import {
   type RolloutTarget,
 } from '../../statefulset/rollout/rollout.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
-import { forChosenCluster, announceChange } from '../chosen-cluster.ts';
+import { chosenWriter, announceChange } from '../chosen-cluster.ts';
 import { confirmRisks, type DataLossOptions } from '../objects/about-data.ts';
-import { textTable } from '../text-table.ts';
 import { explainWaits } from './explain-wait.ts';
 
 export interface RolloutOptions extends DataLossOptions {
@@ -62,7 +62,7 @@ export async function rollout(
   const target = targetOf(verb, words, options);
   let last = 'the API server has not answered';
   const report = (text: string) =>
-    process.stdout.write(`${kindAndNameOf(target)}: ${forChosenCluster((last = text))}\n`);
+    process.stdout.write(`${kindAndNameOf(target)}: ${chosenWriter().message((last = text))}\n`);
   try {
     if (verb === 'history') process.stdout.write(await historyText(target, options.revision));
     else if (verb !== 'status') {
@@ -106,7 +106,7 @@ function targetOf(
     resource: named.resource as ResourceDefinition<AnySet>,
     name: named.name,
     signal: AbortSignal.timeout(Math.min(Math.ceil(options.timeout), TIMEOUT_MS_MAX)),
-    warn: (message) => printMessage(`warning: ${terminalLine(forChosenCluster(message))}`),
+    warn: (message) => printMessage(`warning: ${terminalLine(chosenWriter().message(message))}`),
     async review(live, wanted) {
       const { reviewChange } = await import('../../tools/apply/review-change.ts');
       const settings = { clock: systemClock, writeStep: stepWriter(options) };

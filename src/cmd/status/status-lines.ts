@@ -4,6 +4,7 @@ import { isInContainer } from '../../cluster/host/container/container-record.ts'
 import type { ClusterObjectCounts } from '../../cluster/host/container/inner-status.ts';
 import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import type { ListedLink } from '../../cluster/multicluster/link/list-links.ts';
+import { FULL_DISK } from '../../core/api/storage/full-disk.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 
@@ -11,6 +12,7 @@ export function objectCountLines(counts: ClusterObjectCounts, directory: DataDir
   return [
     `nodes       ${counts.nodes}`,
     ...(counts.nodes === 0 ? [] : [`volumes     ${sizeText(counts.volumeSizes, directory)}`]),
+    ...(counts.isDiskFull ? [`warning     ${FULL_DISK.message}; ${FULL_DISK.remedy}`] : []),
     `statefulsets ${counts.statefulSets}, pods ${counts.pods}`,
     ...(counts.links ?? []).map(linkText),
     ...(counts.broken.length === 0 ? [] : [brokenText(counts.broken, directory)]),

@@ -1,5 +1,6 @@
 // `ordinal status`: is a server running on the data directory, and what does it hold?
 import { existsSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import { findObjectsWithFaults, formatTarget } from '../../cluster/faults/inject-faults.ts';
 import { readContainerRecord } from '../../cluster/host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../../cluster/host/directory/data-directory.ts';
@@ -17,6 +18,7 @@ import { describeWaiting } from '../../cluster/host/lifecycle/stop-report.ts';
 import { listLinks } from '../../cluster/multicluster/link/list-links.ts';
 import { findCondition } from '../../core/api/meta/conditions.ts';
 import { nodes, pods, statefulSets } from '../../core/api/resources.ts';
+import { isDiskFull } from '../../core/api/storage/full-disk.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { createHttpTransport } from '../../core/client/connection/http-transport.ts';
@@ -112,7 +114,14 @@ function reportNone(
   process.stdout.write(`ordinal is not running in ${quoteForUserShell(root)}${left}\n`);
 }
 
-async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord) {
+async function hasFullDisk(path: string): Promise<boolean> {
+  const stats = await statfs(path).catch(() => undefined);
+  if (!stats) return false;
+  const { bavail, bsize, files: inodes, ffree: inodesFree } = stats;
+  return isDiskFull({ availableBytes: bavail * bsize, inodes, inodesFree });
+}
+
+async function countObjects({ kubeconfig, root }: DataDirectory, record: ServerRecord) {
   // Prefers the data directory's kubeconfig, which has only this cluster. An early build did not
   // always write it.
   const path = existsSync(kubeconfig) ? kubeconfig : record.kubeconfig;
@@ -140,6 +149,7 @@ async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord)
     statefulSets: setList.items.length,
     pods: podList.items.length,
     volumeSizes,
+    ...((await hasFullDisk(record.ofRoot?.dataDir ?? root)) && { isDiskFull: true as const }),
     broken,
     ...(links.length > 0 && { links }),
   };

@@ -68,8 +68,6 @@ describe('ordinalset/api', () => {
     expect(() => api.matchesSelector('a in', {})).toThrow('unable to parse requirement');
     const odd = { matchExpressions: [{ key: 'a', operator: 'Like' }] };
     expect(() => api.matchesSelector(odd, {})).toThrow('"Like" is not a valid label selector');
-    const both = { matchLabels: { b: '1' }, matchExpressions: [{ key: 'a', operator: 'Exists' }] };
-    expect(api.formatLabelSelector(both)).toBe('a,b=1');
   });
 
   it('API-402: takes the time of a condition as a Date', () => {

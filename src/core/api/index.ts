@@ -23,7 +23,6 @@ export {
   isControlledBy,
   isTerminating,
   keyOf,
-  splitKey,
 } from './meta/object.ts';
 export { addFinalizer, containsFinalizer, removeFinalizer } from './meta/finalizers.ts';
 
@@ -36,29 +35,11 @@ export {
   type ConditionLike,
 } from './meta/conditions.ts';
 export { isStalled, pendingConditions, withKstatus } from './meta/kstatus.ts';
-export {
-  ignoring,
-  isAlreadyExists,
-  isConflict,
-  isExpired,
-  isForbidden,
-  isInvalid,
-  isNotFound,
-  StatusError,
-} from './meta/status-error.ts';
+export { ignoring, isConflict, isNotFound, StatusError } from './meta/status-error.ts';
 
-// Labels and quantities.
-export { formatLabelSelector, matchesSelector } from './meta/match-selector.ts';
+// Labels.
+export { matchesSelector } from './meta/match-selector.ts';
 export type { Labels } from './meta/label-requirement.ts';
-export {
-  addQuantities,
-  compareQuantities,
-  formatQuantity,
-  parseQuantity,
-  quantityToNumber,
-  subtractQuantities,
-  type Quantity,
-} from './meta/quantity.ts';
 
 // Every resource by the plural of its kind.
 export {

@@ -6,6 +6,8 @@ export interface HelmRecord {
   readonly hooks?: readonly { readonly manifest: string }[];
   /** The values that the user has given. */
   readonly config?: unknown;
+  /** The templates are in base64. Subcharts are not stored. */
+  readonly chart?: { readonly values?: unknown; readonly templates?: readonly { data: string }[] };
   /** `ssa` if Helm 4 has applied this revision on the server, as it then does with the next. */
   readonly apply_method?: string;
 }

@@ -2,6 +2,7 @@
 import { humanDuration } from '../api/meta/duration.ts';
 import { keepAlive, sleep, monotonicMs, systemClock, type Clock } from '../base/clock.ts';
 import { errorMessage } from '../base/errors.ts';
+import { type Warn } from '../base/pure/warning.ts';
 import { unlessAborted } from './abort.ts';
 
 /**
@@ -15,8 +16,13 @@ const PAUSES = { firstMs: 100, lastMs: 1000 };
 
 export interface OutageOptions {
   readonly signal: AbortSignal;
-  readonly warn: (message: string) => void;
+  readonly warn: Warn;
   readonly clock?: Clock;
+  /**
+   * How long a request may still take once the signal has aborted. Default: no limit, because a
+   * restore then finishes writing.
+   */
+  readonly graceMs?: number;
 }
 
 /**
@@ -48,6 +54,23 @@ export class OutageRetrier {
     return this.#sinceMs !== undefined;
   }
 
+  /** Otherwise, Ctrl-C could not end a request to a server that accepts it and never answers. */
+  async #withinGrace<T>(request: Promise<T>): Promise<T> {
+    const { signal, graceMs, clock = systemClock } = this.#patience;
+    if (graceMs === undefined) return await request;
+    const late = new AbortController();
+    let timer: { cancel(): void } | undefined;
+    const start = () => (timer = clock.schedule(graceMs, () => late.abort(signal.reason)));
+    if (signal.aborted) start();
+    else signal.addEventListener('abort', start, { once: true });
+    try {
+      return await unlessAborted(request, late.signal);
+    } finally {
+      signal.removeEventListener('abort', start);
+      timer?.cancel();
+    }
+  }
+
   async outlast<T>(attempt: () => Promise<T>, limitMs = OUTAGE_MS_MAX): Promise<T> {
     const { signal, warn, clock = systemClock } = this.#patience;
     let sinceMs: number | undefined;
@@ -57,7 +80,9 @@ export class OutageRetrier {
         // the outage is reported, retries are abortable, because they may hang on a server that
         // drops packets.
         const isWaiting = sinceMs !== undefined && this.#isReported;
-        const result = await unlessAborted(attempt(), isWaiting ? signal : undefined);
+        const result = await (isWaiting
+          ? unlessAborted(attempt(), signal)
+          : this.#withinGrace(attempt()));
         this.#sinceMs = undefined;
         this.#isReported = false;
         return result;

@@ -19,10 +19,10 @@ test.each([
   ['run `ordinal uninstall --crds`', 'run `ordinal uninstall --crds --context b`'],
   ['run `helm uninstall db`', 'run `helm uninstall db --kube-context b`'],
   ['see `ordinal why`', 'see `ordinal why -n shop --context b`'],
-  ['run\n  kubectl delete node a; then', 'run\n  kubectl --context b delete node a; then'],
+  ['run\n  kubectl delete node a\nthen', 'run\n  kubectl --context b delete node a\nthen'],
   [
-    'Recreate it: kubectl -n a get secret s | base64 -d | kubectl -n a create -f -',
-    'Recreate it: kubectl --context b -n a get secret s | base64 -d | kubectl --context b -n a create -f -',
+    'Recreate it: `kubectl -n a get secret s | base64 -d | kubectl -n a create -f -`',
+    'Recreate it: `kubectl --context b -n a get secret s | base64 -d | kubectl --context b -n a create -f -`',
   ],
 ])('the commands of a message get the context once: %j', (given, written) => {
   expect(short(write.message(given))).toBe(written);
@@ -94,4 +94,16 @@ test('without kubectl, a command that has a manifest is printed as an apply', ()
     `echo '{"kind":"it'\\''s"}' | ordinal apply -f - --context b`,
   );
   expect(withoutKubectl(command, 'json')).toBe('kubectl --context b create ns a');
+});
+
+test('a context that is named ordinal stays, and only marked commands become the program', () => {
+  vi.stubEnv('PATH', '/nowhere');
+  const { remedy } = commandWriter({ context: 'ordinal', output: 'json' });
+  const deletion = quoted(commandOf('kubectl', 'delete', 'pvc', 'data', '-n', 'a'));
+  const written = remedy(`run ${deletion} and \`ordinal doctor\`, or let the highest ordinal run`);
+  expect(written).toBe(
+    `run \`kubectl --context ordinal delete pvc data -n a\` and \`${ordinalCommand('doctor')}\`, or let the highest ordinal run`,
+  );
+  expect(ordinalCommand()).not.toBe('ordinal');
+  expect(remedy(written)).toBe(written);
 });

@@ -3,12 +3,7 @@
 import { replaceCommands, type Command } from '../base/pure/command.ts';
 import { isInPath } from './is-in-path.ts';
 import { ordinalEquivalent } from './ordinal-equivalent.ts';
-import {
-  ordinalCommand,
-  quoteForUserShell,
-  shell,
-  withLocalInvocation,
-} from './printed-commands.ts';
+import { programInvocation, ordinalCommand, quoteForUserShell, shell } from './printed-commands.ts';
 
 /** The options that the user has given to the running command. */
 export interface WriterOptions {
@@ -24,6 +19,8 @@ export interface CommandWriter {
   readonly command: (command: Command) => string;
   /** Writes the commands inside a message. Writing a message twice changes nothing more. */
   readonly message: (text: string) => string;
+  /** The same for advice, in which the mere name of one of our commands is meant to be run too. */
+  readonly remedy: (text: string) => string;
 }
 
 export function commandWriter(options: WriterOptions): CommandWriter {
@@ -31,7 +28,7 @@ export function commandWriter(options: WriterOptions): CommandWriter {
   const argvOf = (given: Command) => {
     const ours = ordinalEquivalent(given);
     const { program, args } = inCluster(ours && lacksKubectl() ? ours : given, options);
-    return [program, ...args];
+    return [...(program === 'ordinal' ? programInvocation(process.env) : [program]), ...args];
   };
   const command = (given: Command): string => {
     const { ordinals, followedBy = [], manifest } = given;
@@ -39,17 +36,23 @@ export function commandWriter(options: WriterOptions): CommandWriter {
       const apply = command({ program: 'ordinal', args: ['apply', '-f', '-'] });
       return `${shell.echo(JSON.stringify(manifest))} | ${apply}`;
     }
-    if (ordinals) {
-      return withLocalInvocation(shell.loop(ordinals, ...[given, ...followedBy].map(argvOf)));
-    }
-    const argv = argvOf(given);
-    if (argv[0] === 'ordinal') return ordinalCommand(...argv.slice(1));
-    return argv.map(quoteForUserShell).join(' ');
+    if (ordinals) return shell.loop(ordinals, ...[given, ...followedBy].map(argvOf));
+    return argvOf(given).map(quoteForUserShell).join(' ');
   };
   const inMessage = (found: Command) =>
     isComplete(found) ? command(inNamespace(found, options)) : undefined;
-  return { command, message: (text) => replaceCommands(text, inMessage) };
+  return {
+    command,
+    message: (text) => replaceCommands(text, inMessage),
+    remedy: (text) => replaceCommands(text, (found) => inMessage(found) ?? ownCommand(found)),
+  };
 }
+
+const ownCommand = ({ program, args }: Command) =>
+  program === 'ordinal' ? ordinalCommand(...args) : undefined;
+
+/** Writes our marked commands in a text that is about no cluster, for this installation. */
+export const withLocalInvocation = (text: string): string => replaceCommands(text, ownCommand);
 
 /** The options that select a cluster. */
 export function clusterArguments(

@@ -7,7 +7,8 @@ import {
   clusterLocationArguments,
   resolveClusterLocation,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
-import { withLocalInvocation, programInvocation, quoteForUserShell } from './printed-commands.ts';
+import { withLocalInvocation } from './command-writer.ts';
+import { programInvocation, quoteForUserShell } from './printed-commands.ts';
 
 const before = { ...process.env };
 afterEach(() => {
@@ -47,21 +48,25 @@ describe('printed commands call the program', () => {
   test('by its name if it is on the PATH, also under npx', () => {
     const root = install('lib', 'bin');
     const PATH = join(home, 'bin');
-    expect(programInvocation({ PATH }, { root, cwd: '/' })).toBe('ordinal');
-    expect(programInvocation({ PATH, ...npm }, { root, cwd: '/' })).toBe('ordinal');
-    expect(programInvocation({ PATH: '' }, { root, cwd: '/' })).toBe(`node ${root}/bin/ordinal.js`);
+    expect(programInvocation({ PATH }, { root, cwd: '/' }).join(' ')).toBe('ordinal');
+    expect(programInvocation({ PATH, ...npm }, { root, cwd: '/' }).join(' ')).toBe('ordinal');
+    expect(programInvocation({ PATH: '' }, { root, cwd: '/' }).join(' ')).toBe(
+      `node ${root}/bin/ordinal.js`,
+    );
   });
 
   test('with npx inside a project that has installed it', () => {
     const root = install('mine', 'mine/node_modules/.bin');
     const PATH = join(home, 'mine/node_modules/.bin'); // npx puts it there
     const cwd = join(home, 'mine');
-    expect(programInvocation({ PATH, ...npm }, { root, cwd })).toBe('npx ordinalset');
-    expect(programInvocation({ PATH, ...npm }, { root, cwd: join(cwd, 'src') })).toBe(
+    expect(programInvocation({ PATH, ...npm }, { root, cwd }).join(' ')).toBe('npx ordinalset');
+    expect(programInvocation({ PATH, ...npm }, { root, cwd: join(cwd, 'src') }).join(' ')).toBe(
       'npx ordinalset',
     );
-    expect(programInvocation({ PATH, ...npm }, { root, cwd: home })).toMatch(/^node /);
-    expect(programInvocation({ PATH, ...npm }, { root, cwd: root })).toBe('npx ordinalset');
+    expect(programInvocation({ PATH, ...npm }, { root, cwd: home }).join(' ')).toMatch(/^node /);
+    expect(programInvocation({ PATH, ...npm }, { root, cwd: root }).join(' ')).toBe(
+      'npx ordinalset',
+    );
   });
 
   test.each([
@@ -73,7 +78,7 @@ describe('printed commands call the program', () => {
     const root = install(folder, `${folder}/node_modules/.bin`);
     const manifest = { dependencies: { ordinalset: source }, _npx: { packages: [asked] } };
     writeFileSync(join(home, folder, 'package.json'), JSON.stringify(manifest));
-    expect(programInvocation({ PATH: '', ...npm }, { root, cwd: '/' })).toBe(words);
+    expect(programInvocation({ PATH: '', ...npm }, { root, cwd: '/' }).join(' ')).toBe(words);
   });
 });
 

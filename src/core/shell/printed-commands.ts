@@ -17,23 +17,23 @@ const PACKAGE = 'ordinalset';
 /** The entry script that shells and login services run. */
 export const ENTRY_SCRIPT_PATH = join(PACKAGE_ROOT, 'bin/ordinal.js');
 
-/** The command by which the user runs this program. `root` is the package directory. */
+/** The words by which the user runs this program. `root` is the package directory. */
 export function programInvocation(
   environment: NodeJS.ProcessEnv,
   { root, cwd }: { root: string; cwd: string } = { root: PACKAGE_ROOT, cwd: process.cwd() },
-): string {
+): string[] {
   const program = join(root, 'bin/ordinal.js');
   const isOurs = (path: string) => isSame(path, program);
   const folders = (environment['PATH'] ?? '').split(delimiter).filter((path) => !isOfNpm(path));
-  if (folders.some((folder) => isOurs(linkIn(folder, 'ordinal')))) return 'ordinal';
+  if (folders.some((folder) => isOurs(linkIn(folder, 'ordinal')))) return ['ordinal'];
   const isByNpm = environment['npm_execpath'] !== undefined;
   const fetched = isByNpm ? fetchedPackage(root) : undefined;
-  if (fetched !== undefined) return `npx ${quoteForUserShell(fetched)}`;
+  if (fetched !== undefined) return ['npx', fetched];
   const isHere = parents(environment['INIT_CWD'] ?? cwd).some(
     (folder) =>
       isOurs(linkIn(join(folder, 'node_modules', '.bin'), PACKAGE)) || isSame(folder, root),
   );
-  return isByNpm && isHere ? `npx ${PACKAGE}` : `node ${quoteForUserShell(program)}`;
+  return isByNpm && isHere ? ['npx', PACKAGE] : ['node', program];
 }
 
 /**
@@ -97,15 +97,9 @@ function realPath(path: string): string | undefined {
 
 /** Formats a quoted command line for this program, such as `ordinal down --data-dir '/my data'`. */
 export function ordinalCommand(...args: readonly string[]): string {
-  return [programInvocation(process.env), ...args.map(quoteForUserShell)].join(' ');
+  return [...programInvocation(process.env), ...args].map(quoteForUserShell).join(' ');
 }
 
-const VERBS =
-  'adopt|apply|audit|backup|break|container|controller|delete|df|doctor|down|example|exec|get|heal|image|install|integration|' +
-  'kubeconfig|learn|link|logs|ls|mend|move|plan|reassign|reset|restore|rollout|run|save|scale|status|ui|uninstall|up|watch|why';
-
-/** Replaces `ordinal` in the commands of a message with the way to invoke this installation. */
-export function withLocalInvocation(text: string): string {
-  const pattern = new RegExp(`(?<![\\w./-])ordinal(?= (?:${VERBS})\\b)`, 'g');
-  return text.replace(pattern, () => programInvocation(process.env));
-}
+/** The same inside a sentence, where backticks mark a command. */
+export const quotedOrdinal = (...args: readonly string[]): string =>
+  `\`${ordinalCommand(...args)}\``;

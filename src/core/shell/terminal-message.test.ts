@@ -12,8 +12,11 @@ const ERROR = {
 
 test('a pipe gets one line, with the remedy in parentheses', () => {
   expect(messageText(ERROR, {})).toBe(`${ERROR.cause} (${ERROR.remedy}) [ORD_RESTORE]\n`);
-  expect(messageText({ cause: 'warning: it is full; delete it' }, {})).toBe(
+  expect(messageText({ cause: 'warning: it is full', remedy: 'delete it' }, {})).toBe(
     'warning: it is full; delete it\n',
+  );
+  expect(messageText({ cause: 'It is full', remedy: 'Delete it' }, {})).toBe(
+    'It is full. Delete it\n',
   );
 });
 
@@ -26,11 +29,12 @@ test('a terminal gets the cause and then the remedy, wrapped at its width', () =
   ]);
 });
 
-test('the remedy of a warning is found in its text, but not in a quotation', () => {
-  expect(linesOf({ cause: 'warning: "a; run b" is full; delete it' })).toEqual([
-    'warning: "a; run b" is full',
-    'hint: delete it',
+test.for(['delete', 'expand'])('only the field is a remedy, whatever the verb: %s', (verb) => {
+  expect(linesOf({ cause: 'it is full', remedy: `${verb} it` })).toEqual([
+    'it is full',
+    `hint: ${verb} it`,
   ]);
+  expect(linesOf({ cause: `it is full; ${verb} it` })).toEqual([`it is full; ${verb} it`]);
 });
 
 const PATCH = `kubectl patch pv/disk -p '{"note": "a; b,  c. (d)"}' --type=merge`;
@@ -38,9 +42,9 @@ const UP = "node '/my tools/ordinal.js' up --data-dir '/it'\\''s here'";
 
 test.for([
   [`run \`${PATCH}\`, and try again`, ['hint: run', `    ${PATCH}`, '  and try again']],
-  [`repair it: ${PATCH}. Then wait`, ['hint: repair it:', `    ${PATCH}`, '  Then wait']],
-  [`start one with ${UP}`, ['hint: start one with', `    ${UP}`]],
-  [`run these:\n  ${PATCH}; then wait`, ['hint: run these:', `  ${PATCH}`, 'then wait']],
+  [`repair it: \`${PATCH}\`. Then wait`, ['hint: repair it:', `    ${PATCH}`, '  Then wait']],
+  [`start one with \`${UP}\``, ['hint: start one with', `    ${UP}`]],
+  [`run these:\n  ${PATCH}\nthen wait`, ['hint: run these:', `  ${PATCH}`, 'then wait']],
   [
     'find the cause of that with `ordinal why sts/db`',
     ['hint: find the cause of that with', '  `ordinal why sts/db`'],
@@ -58,11 +62,4 @@ test('the code does not follow a command, with which it would be pasted', () => 
     'it failed [ORD_X]:',
     `  ${PATCH}`,
   ]);
-});
-
-test('an indented sentence is wrapped below its indent, and another indented line is not', () => {
-  const command = '  chown -R 999:999 /var/lib/postgresql/data/pgdata';
-  expect(
-    linesOf({ cause: `  PVC data-db-0 is deleted when pod db-0 has stopped\n${command}` }),
-  ).toEqual(['  PVC data-db-0 is deleted when pod db-0', '    has stopped', command]);
 });

@@ -91,7 +91,7 @@ export async function createLeasedJob(
       .catch(ignoring(isNotFound))
       .catch(() => {
         const left = quotedCommand('kubectl', 'get', 'job,pod,pvc', '-n', namespace);
-        work.warn(`Job ${name} has not been deleted yet; see ${left}`);
+        work.warn(`Job ${name} has not been deleted yet`, `see ${left}`);
       });
   };
   let removal: Promise<void> | undefined;

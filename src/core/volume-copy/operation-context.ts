@@ -1,10 +1,11 @@
 // The signal, callbacks and limits that each step of a backup, a restore or a move receives.
+import { type Warn } from '../base/pure/warning.ts';
 
 export interface OperationContext {
   /** Stops the operation and removes its temporary objects. */
   readonly signal: AbortSignal;
   /** Receives problems that do not stop the operation. */
-  readonly warn: (message: string) => void;
+  readonly warn: Warn;
   /** The image of the helper pods. Default: `host` on Ordinal, and Node.js on Debian elsewhere. */
   readonly image?: string | undefined;
   /**

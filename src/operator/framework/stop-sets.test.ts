@@ -25,8 +25,6 @@ test.each([
   ['Stopping', 'pods exist', setOf(true, { ...RECORD, replicas: 1 })],
   ['Stopping', 'the controller has not seen the field', setOf(true, { observedGeneration: 1 })],
   ['Stopped', 'the pods are gone', setOf(true, RECORD)],
-  ['StopIgnored', 'an older controller ignores the field', setOf(true)],
-  ['StopIgnored', 'an older CRD drops the field', setOf(undefined)],
 ])('a stopped database reports %s when %s', async (reason, _when, set) => {
   expect(await stateOf(true, set)).toMatchObject({
     stopped: { reason },

@@ -4,7 +4,7 @@ import { field } from '../../core/api/custom/field.ts';
 import { isObserved, namespacedName } from '../../core/api/meta/object.ts';
 import { isStoppedOrStarting, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { ControllerContext } from '../../core/client/controller-context.ts';
-import { needsAction, type Waiting } from './update-conditions.ts';
+import type { Waiting } from './update-conditions.ts';
 
 /** The schemas of `spec.stopped` and `status.runningSpec`, to include in a custom kind. */
 export const stopFields = {
@@ -65,12 +65,5 @@ export async function stopOrStartSets<T extends Stoppable>(
 }
 
 function stopProgress(sets: readonly AnySet[]): Waiting {
-  const isIgnored = (set: AnySet) => !set.spec?.stopped || (isObserved(set) && !set.status?.stop);
-  if (sets.some(isIgnored)) {
-    const message =
-      'The members keep running, because the CRD or the controller of OrdinalSets is older than ' +
-      'spec.stopped. Upgrade both';
-    return needsAction('StopIgnored', message);
-  }
   return sets.every((set) => isObserved(set) && !set.status?.replicas) ? STOPPED : STOPPING;
 }

@@ -50,6 +50,10 @@ export function postRender(manifests: string, names: readonly string[]): string 
     );
 }
 
+/** The names of the StatefulSets that `postRender` can convert. */
+export const statefulSetsIn = (manifests: string) =>
+  objectsIn(manifests).filter(isStatefulSet).map(nameOf);
+
 function objectsIn(manifests: string): YAMLMap[] {
   const flatten = (node: unknown): YAMLMap[] => {
     if (!isMap(node)) return [];

@@ -1,6 +1,7 @@
 // Collects the runtime files of an npm project: its program and its dependencies.
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { decodeText } from '../../core/api/meta/text-encoding.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 
 interface Manifest {
@@ -89,6 +90,5 @@ function foldersAbove(path: string): string[] {
 }
 
 function manifestOf(folder: string): Manifest {
-  const text = readFileSync(join(folder, 'package.json'), 'utf8');
-  return JSON.parse(text.replace(/^\uFEFF/, '')) as Manifest;
+  return JSON.parse(decodeText(readFileSync(join(folder, 'package.json')))) as Manifest;
 }

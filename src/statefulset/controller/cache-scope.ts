@@ -1,8 +1,8 @@
 // Which objects the controller's caches receive, and what they keep of them. On a shared cluster,
 // most pods belong to other teams, and must not decide how much memory the controller needs.
 import { controllerOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { POD_NAME_LABEL } from '../../core/api/ordinal/pod-identity.ts';
 import type { InformerSelection } from '../../core/client/informer.ts';
-import { POD_NAME_LABEL } from './plan/identity.ts';
 
 /**
  * - `shared`: everything, in informers that other controllers of the process use too.

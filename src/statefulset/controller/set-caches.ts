@@ -1,4 +1,5 @@
 // The informers that a sync reads from, with the indexes it needs.
+import { isFileSystemResizePending } from '../../core/api/core/volume/claim-size.ts';
 import type {
   ControllerRevision,
   PersistentVolumeClaim,
@@ -7,6 +8,8 @@ import type {
 } from '../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isProtectedFromPruning } from '../../core/api/ordinal/claim-marks.ts';
+import { parsePodName } from '../../core/api/ordinal/pod-identity.ts';
 import {
   controllerRevisions,
   persistentVolumeClaims,
@@ -17,10 +20,7 @@ import type { Informer, InformerFactory, Lister } from '../../core/client/inform
 import { findDependents } from '../../core/workload/dependents.ts';
 import { INFORMER_SELECTIONS_BY_SCOPE, type CacheScope } from './cache-scope.ts';
 import { originsOfClaim } from './plan/acceptance/existing-claims.ts';
-import { parsePodName } from './plan/identity.ts';
 import { groupKeyOf } from './plan/rollout/group.ts';
-import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
-import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
 import { MIGRATION_SET_ANNOTATION } from './plan/volumes/migration.ts';
 import type { SetKind } from './set-kind.ts';
 

@@ -1,5 +1,6 @@
 // Which events queue which sets (section 15 of the rules). Upstream's triggers act immediately. Our
 // additional ones are delayed, so that short-term behaviour matches upstream.
+import { isFileSystemResizePending } from '../../core/api/core/volume/claim-size.ts';
 import type {
   PersistentVolumeClaim,
   Pod,
@@ -18,6 +19,8 @@ import {
   uidOf,
 } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isProtectedFromPruning } from '../../core/api/ordinal/claim-marks.ts';
+import { OTHER_BUDGET_CONDITION } from '../../core/api/ordinal/condition-names.ts';
 import { noteNextVersion } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import type { Controller } from '../../core/client/controller-context.ts';
 import { budgetSelectsLabels } from '../../core/workload/plan/budgets.ts';
@@ -25,12 +28,9 @@ import { isRunningReady, isTerminal } from '../../core/workload/plan/pod-state.t
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import { hasBudgets } from './membership/keep-budget.ts';
 import { originsOfClaim } from './plan/acceptance/existing-claims.ts';
-import { OTHER_BUDGET_CONDITION } from './plan/membership/other-budgets.ts';
 import { groupKeyOf } from './plan/rollout/group.ts';
 import { isRevisionChosenByStatusCounts, onlyCountsDiffer } from './plan/status.ts';
 import { ABANDONED_ANNOTATION } from './plan/volumes/abandoned-migration.ts';
-import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
-import { isFileSystemResizePending } from './plan/volumes/held-growth.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import type { SetCaches } from './set-caches.ts';
 import type { WaitIndex } from './wait-index.ts';

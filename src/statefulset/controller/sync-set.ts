@@ -12,6 +12,7 @@ import {
 import { isNamespaceTerminating, isNotFound } from '../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../core/api/ordinal/accepted-spec.ts';
 import { isDividedSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isMemberOf, revisionOf } from '../../core/api/ordinal/pod-identity.ts';
 import { recordedRollout } from '../../core/api/ordinal/restored-revisions.ts';
 import { controllerRevisions, pods as podResource } from '../../core/api/resources.ts';
 import { monotonicMs } from '../../core/base/clock.ts';
@@ -27,7 +28,7 @@ import { carryOut } from './carry-out.ts';
 import { hasLeaderHandOver } from './leader/cordoned-nodes.ts';
 import { hasBudgets, keepBudgets, leaderBudgetName } from './membership/keep-budget.ts';
 import { withAcceptance } from './plan/acceptance/stalled-set.ts';
-import { isMemberOf, keepsControlledObjects, revisionOf } from './plan/identity.ts';
+import { keepsControlledObjects } from './plan/identity.ts';
 import { reportOnBudgets } from './plan/membership/other-budgets.ts';
 import { plan } from './plan/plan.ts';
 import { isRevisionOfSet, currentRevisionOf, revisionsToTruncate } from './plan/revisions.ts';

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { POD_NAME_LABEL } from '../../core/api/ordinal/pod-identity.ts';
 import { controllerRevisions, pods } from '../../core/api/resources.ts';
 import { REVISION_HASH_LABEL, INFORMER_SELECTIONS_BY_SCOPE } from './cache-scope.ts';
-import { POD_NAME_LABEL } from './plan/identity.ts';
 import { DEFAULT_OPTIONS } from './plan/testing/set-builder.ts';
 import { ordinalSetKind } from './set-kind.ts';
 import { namespace, useController } from './testing/controller-test-kit.ts';

@@ -19,15 +19,15 @@ import {
 } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals, podNameOf } from '../../core/api/ordinal/members.ts';
-import { MEMBERS_MAX } from '../../core/api/ordinal/ordinal-ranges.ts';
+import { listedOrdinals, MEMBERS_MAX } from '../../core/api/ordinal/ordinal-ranges.ts';
+import { parsePodName, revisionOf } from '../../core/api/ordinal/pod-identity.ts';
 import type { Client } from '../../core/client/client.ts';
 import { TransientError } from '../../core/client/controller-context.ts';
 import type { Informer } from '../../core/client/informer.ts';
 import { ownerOf } from '../../core/workload/dependents.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import { REVISION_HASH_LABEL } from './cache-scope.ts';
-import { identityLabels, parsePodName, revisionOf } from './plan/identity.ts';
-import { listedOrdinals } from './plan/ordinals.ts';
+import { identityLabels } from './plan/identity.ts';
 import type { SetCaches } from './set-caches.ts';
 
 /** The names under which a set may have objects that its caches lack. */

@@ -5,6 +5,7 @@ import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/ob
 import { StatusError } from '../../core/api/meta/status-error.ts';
 import { podTemplateOfRevision } from '../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { discardingHomeOf } from '../../core/api/ordinal/fence-marks.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { controllerRevisions } from '../../core/api/resources.ts';
 import { sleep, type Clock } from '../../core/base/clock.ts';
@@ -12,9 +13,8 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
+import { recordedFailure } from '../../core/workload/plan/revision-data.ts';
 import { undeclaredVolumes } from '../controller/plan/claims.ts';
-import { discardingHomeOf } from '../controller/plan/divided/outside-changes.ts';
-import { recordedFailure } from '../controller/plan/rollout/revision-failure.ts';
 import { verifiedRolloutState } from './checked-state.ts';
 import {
   hasTemplateOf,
@@ -52,6 +52,8 @@ interface Change {
   readonly warnings?: readonly (string | undefined)[];
 }
 
+type NamedSet = Pick<RolloutTarget, 'resource' | 'namespace' | 'name'>;
+
 const POLL_MS = 250;
 /**
  * How often a conflicting write is retried. It is high since a set's status changes often during a
@@ -59,7 +61,7 @@ const POLL_MS = 250;
  */
 const CONFLICTS_MAX = 20;
 
-export const kindAndNameOf = ({ resource, name }: RolloutTarget) => `${resource.singular}/${name}`;
+export const kindAndNameOf = ({ resource, name }: NamedSet) => `${resource.singular}/${name}`;
 
 export function readSet({ client, resource, namespace, name, signal }: RolloutTarget) {
   return client.resource(resource).get({ namespace, name }, { signal });
@@ -144,41 +146,55 @@ export function undo(
   number: number | undefined,
   { allowFailed = false }: { readonly allowFailed?: boolean | undefined } = {},
 ): Promise<string> {
-  return change(target, async (set) => {
-    assertNotPaused(target, set, 'apply the earlier manifest, and only then run');
-    const owner = controllerOf(set);
-    if (owner) {
-      const reason = `${owner.kind} ${owner.name} owns it and would restore its template`;
-      throw refusal(target, reason, `change the ${owner.kind} instead`);
-    }
-    const history = await readHistory(target, set);
-    const previous = previousRevision(set, history);
-    const usable = history.filter(
-      (candidate) => allowFailed || failureOf(set, candidate) === undefined,
-    );
-    const wanted = number
-      ? revisionNumbered(history, number)
-      : (previousRevision(set, usable) ?? previous);
-    if (!wanted) throw refusal(target, 'it has no earlier revision');
-    const revision = `revision ${wanted.revision}`;
-    if (!usable.includes(wanted)) {
-      const list = commandAbout(target, 'rollout', 'history');
-      const action = `choose another one from ${list} with --to-revision, or add --allow-failed`;
-      throw refusal(target, failureText(set, wanted) ?? '', action);
-    }
-    const warning = failureText(set, number ? wanted : (previous ?? wanted));
-    if (hasTemplateOf(set, wanted)) {
-      return { report: `already has the template of ${revision}`, warnings: [warning] };
-    }
-    assertHasClaimTemplates(target, set, wanted);
-    const report = `rollback to ${revision} requested${manualNote(set)}`;
-    return { patch: undoPatch(set, wanted), report, warnings: [warning, helmWarning(set)] };
-  });
+  return change(target, async (set) =>
+    decideUndo(target, set, { history: await readHistory(target, set), number, allowFailed }),
+  );
+}
+
+interface UndoChoice {
+  readonly history: readonly ControllerRevision[];
+  readonly number?: number | undefined;
+  readonly allowFailed?: boolean;
+}
+
+/** Chooses the revision and the patch, and changes nothing. Throws OrdinalError `ORD_ROLLOUT`. */
+export function decideUndo(
+  target: NamedSet,
+  set: AnySet,
+  { history, number, allowFailed }: UndoChoice,
+): Change & { readonly wanted: ControllerRevision } {
+  assertNotPaused(target, set, 'apply the earlier manifest, and only then run');
+  const owner = controllerOf(set);
+  if (owner) {
+    const reason = `${owner.kind} ${owner.name} owns it and would restore its template`;
+    throw refusal(target, reason, `change the ${owner.kind} instead`);
+  }
+  const previous = previousRevision(set, history);
+  const usable = history.filter(
+    (candidate) => allowFailed || failureOf(set, candidate) === undefined,
+  );
+  const wanted = number
+    ? revisionNumbered(history, number)
+    : (previousRevision(set, usable) ?? previous);
+  if (!wanted) throw refusal(target, 'it has no earlier revision');
+  const revision = `revision ${wanted.revision}`;
+  if (!usable.includes(wanted)) {
+    const list = commandAbout(target, 'rollout', 'history');
+    const action = `choose another one from ${list} with --to-revision, or add --allow-failed`;
+    throw refusal(target, failureText(set, wanted) ?? '', action);
+  }
+  const warning = failureText(set, number ? wanted : (previous ?? wanted));
+  if (hasTemplateOf(set, wanted)) {
+    return { report: `already has the template of ${revision}`, warnings: [warning], wanted };
+  }
+  assertHasClaimTemplates(target, set, wanted);
+  const report = `rollback to ${revision} requested${manualNote(set)}`;
+  return { patch: undoPatch(set, wanted), report, warnings: [warning, helmWarning(set)], wanted };
 }
 
 /** An undo restores only the pod template, which may mount a claim template that is gone. */
 function assertHasClaimTemplates(
-  target: RolloutTarget,
+  target: NamedSet,
   set: AnySet,
   revision: ControllerRevision,
 ): void {
@@ -268,11 +284,11 @@ function atVersionOf({ metadata: { resourceVersion } }: AnySet, { type, body }: 
   return { type, body: { ...body, metadata: { ...metadata, resourceVersion } } };
 }
 
-const commandAbout = (target: RolloutTarget, ...verbs: string[]) =>
+const commandAbout = (target: NamedSet, ...verbs: string[]) =>
   quotedCommand('ordinal', ...verbs, kindAndNameOf(target), '-n', target.namespace);
 
 /** Resuming rolls out the present template, which an undo is meant to avoid. */
-function assertNotPaused(target: RolloutTarget, set: AnySet, before?: string): void {
+function assertNotPaused(target: NamedSet, set: AnySet, before?: string): void {
   if (!isPaused(set)) return;
   const resumption = commandAbout(target, 'rollout', 'resume');
   throw refusal(
@@ -297,7 +313,7 @@ function manualNote({ spec }: AnySet): string {
   return isManual ? '; with the strategy OnDelete, a pod changes only when you delete it' : '';
 }
 
-function refusal(target: RolloutTarget, reason: string, action?: string): OrdinalError {
+function refusal(target: NamedSet, reason: string, action?: string): OrdinalError {
   const message = `cannot change ${kindAndNameOf(target)}: ${reason}`;
   return new OrdinalError('ORD_ROLLOUT', message, action === undefined ? {} : { action });
 }

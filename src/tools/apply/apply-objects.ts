@@ -1,7 +1,7 @@
 // Creates or updates objects one after the other, as `kubectl apply` does.
-import { changedFields } from '../../core/api/meta/changed-fields.ts';
 import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring } from '../../core/api/meta/status-error.ts';
+import { effectiveChanges } from '../../core/api/ordinal/effective-changes.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
@@ -53,7 +53,7 @@ export async function applyObjects(
       : undefined;
     const { live, stored } = early?.last ?? (await write());
     if (!live) return { object: stored, kind, outcome: 'created' };
-    const isChanged = changedFields(live, stored).length > 0;
+    const isChanged = effectiveChanges(live, stored).length > 0;
     return { object: stored, kind, outcome: isChanged ? 'configured' : 'unchanged' };
   };
   for (const manifest of manifests) {

@@ -10,10 +10,10 @@ import {
 } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { ordinalOf } from '../../core/api/ordinal/pod-identity.ts';
 import { pods, services } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
-import { ordinalOf } from '../../statefulset/controller/plan/identity.ts';
 import { runsAsPlainProcesses } from '../explain/plan/pods/plain-processes.ts';
 import { readServerFacts } from '../explain/read-facts.ts';
 import { isDatabase, isSet } from './plan/workload-kinds.ts';

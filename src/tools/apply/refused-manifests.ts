@@ -1,5 +1,5 @@
 // Finds the manifests that the cluster would reject, or that must not be applied to it.
-import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { groupVersion, type ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -7,9 +7,10 @@ import { statefulSets } from '../../core/api/resources.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { Forecast } from '../explain/forecast.ts';
 import { NO_NAMESPACE, NO_PERMISSION } from '../explain/try-apply.ts';
-import { definedKindOf, groupKindOf } from '../lint/plan/object-names.ts';
+import { definedKindOf, groupKindOf, kindAndNameOf } from '../lint/plan/object-names.ts';
 import { isSet } from './plan/workload-kinds.ts';
 
 export interface ForecastManifest {
@@ -48,6 +49,22 @@ export async function findRefused(
     if (reason !== undefined) refused.push({ ...forecastManifest, reason });
   }
   return refused;
+}
+
+/** As kubectl does, so that `-n test` never changes an object in another namespace. */
+export async function findInOtherNamespaces(
+  { client, namespace }: OpenCluster,
+  manifests: readonly KubernetesObject[],
+): Promise<Pick<RefusedManifest, 'manifest' | 'reason'>[]> {
+  const kinds = new KindFinder(client);
+  const found = [];
+  for (const manifest of manifests) {
+    const own = namespaceOf(manifest) || namespace;
+    if (own === namespace || (await kinds.find(manifest))?.namespaced === false) continue;
+    const reason = `${kindAndNameOf(manifest)} is in the namespace ${own}, not in ${namespace}`;
+    found.push({ manifest, reason });
+  }
+  return found;
 }
 
 /** A StatefulSet and an OrdinalSet with one name would need the same pods. */

@@ -68,6 +68,13 @@ export async function reviewApply(
   return { forecasts, refused, losses, unchecked, warnings };
 }
 
+/** Everything that the user has to confirm, each with its object. */
+export const risksOf = ({ losses, unchecked }: ApplyReview): string[] =>
+  [...losses, ...unchecked].map(objectMessageText);
+
+export const objectMessageText = ({ object, message }: ObjectMessage): string =>
+  `${object}: ${message.replace(/^warning: /, '')}`;
+
 export const otherWarningsOf = ({ warnings = [], losses = [] }: Partial<Forecast>) =>
   warnings.filter((warning) => !losses.includes(warning));
 

@@ -331,7 +331,7 @@ test.each([
   ['backup list s3://b', false],
   ['backup verify s3://b sts/db', false],
   ['backup prune s3://b --keep 3', false],
-  ['restore s3://b sts/db --verify', false],
+  ['restore s3://b sts/db', false],
 ])('audit decides whether the command `%s` takes a backup: %s', (line, isBackup) => {
   expect(backupVerdictOf([...DATABASE, schedule(template(line))])).toMatch(
     isBackup ? /^found/ : /^not-found/,

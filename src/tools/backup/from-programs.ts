@@ -1,9 +1,10 @@
 // Backup and restore for programs. They are loaded on first use, which most programs never reach.
 import { keepAlive, systemClock } from '../../core/base/clock.ts';
+import { type Warn, warningLine } from '../../core/base/pure/warning.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { BackupOptions, BackupResult } from './create/backup-options.ts';
-import type { RestoreOptions } from './restore/restore-options.ts';
-import type { RestoreResult } from './restore/restore-result.ts';
+import type { RestoreResult } from './restore/creation/restore-result.ts';
+import type { RestoreOptions } from './restore/request/restore-options.ts';
 
 /**
  * Backs up a set or the whole cluster. Throws OrdinalError; see `leftOut` for a partial backup.
@@ -19,7 +20,7 @@ import type { RestoreResult } from './restore/restore-result.ts';
  */
 export async function backup(cluster: OpenCluster, options: BackupOptions): Promise<BackupResult> {
   const module = await import('./create/backup.ts');
-  return await keepAlive(systemClock, module.backup(cluster, options));
+  return await keepAlive(systemClock, module.backup(cluster, withWholeWarnings(options)));
 }
 
 /**
@@ -41,5 +42,11 @@ export async function restore(
   options: RestoreOptions,
 ): Promise<RestoreResult> {
   const module = await import('./restore/restore.ts');
-  return await keepAlive(systemClock, module.restore(cluster, options));
+  return await keepAlive(systemClock, module.restore(cluster, withWholeWarnings(options)));
+}
+
+/** A program gets each warning as one text, with its remedy. */
+function withWholeWarnings<T extends { readonly warn?: Warn | undefined }>(options: T): T {
+  const warn: Warn = (...warning) => options.warn?.(warningLine(...warning));
+  return { ...options, warn };
 }

@@ -1,8 +1,10 @@
 // The dashboard's backend, which serves each browser tab from the session of its kubeconfig
 // context.
-import type { Clock } from '../../core/base/clock.ts';
+import { sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
+import type { CommandSettings } from './actions/action-tools.ts';
+import { BackgroundJobs } from './actions/background-jobs.ts';
 import type { ClusterView } from './protocol.ts';
 import type { PageServer } from './server/page-server.ts';
 import { servePages } from './server/page-socket.ts';
@@ -24,41 +26,92 @@ export interface DashboardOptions {
   readonly isOneNamespace: boolean;
   /** Set only for a cluster that was started for the lesson. */
   readonly lesson: LessonOnPage | undefined;
+  readonly settings: CommandSettings;
+}
+
+/** How often the kubeconfig is read again, because a cluster may return at another address. */
+const REREAD_MS = 2000;
+
+interface OpenContext {
+  access: ContextAccess;
+  session: Session;
+  readonly jobs: BackgroundJobs;
 }
 
 /** Resolves when the first cluster has answered. Throws when it does not answer. */
 export async function startDashboard(options: DashboardOptions): Promise<Pick<PageServer, 'stop'>> {
-  const { server, first, contexts, openContext } = options;
+  const { server, first, contexts, openContext, clock } = options;
+  const stopping = new AbortController();
+  const { signal } = stopping;
   // A session outlives its browser tabs, because its backups and port-forwards keep running.
-  const sessions = new Map<string, Promise<Session>>();
-  const stop = async () => {
-    const stopping = [...sessions.values()].map(async (session) => (await session).stop());
-    await Promise.all([server.stop(), Promise.allSettled(stopping)]);
+  const opened = new Map<string, Promise<OpenContext>>();
+  const start = async (name: string): Promise<OpenContext> => {
+    const access = name === first.context ? first : openContext(name);
+    const jobs = new BackgroundJobs(clock, signal);
+    const open = { access, jobs, session: await startSession(access, { ...options, jobs }) };
+    void followKubeconfig(open, { options, signal, onMoved: () => pages.reconnect(name) });
+    return open;
   };
-  const start = async (name: string) =>
-    await startSession(name === first.context ? first : openContext(name), options);
-  const sessionOf = (name: string) => {
-    const session = sessions.get(name) ?? start(name);
-    sessions.set(name, session);
+  const contextOf = (name: string) => {
+    const open = opened.get(name) ?? start(name);
+    opened.set(name, open);
     // A failed session is forgotten, so that the next page that connects tries again.
-    session.catch(() => sessions.delete(name));
-    return session;
+    open.catch(() => opened.delete(name));
+    return open;
+  };
+  const pages = servePages(first.context, async (context) => {
+    try {
+      return (await contextOf(context)).session.handlers;
+    } catch (error) {
+      return unavailable({ context, contexts, unavailable: errorMessage(error) });
+    }
+  });
+  const stop = async () => {
+    stopping.abort();
+    pages.dismiss();
+    const sessions = [...opened.values()].map(async (open) => (await open).session.stop());
+    await Promise.all([server.stop(), Promise.allSettled(sessions)]);
   };
   try {
-    await sessionOf(first.context);
+    await contextOf(first.context);
   } catch (error) {
     await stop();
     throw error;
   }
-  const handlersOf = async (context = first.context) => {
-    try {
-      return (await sessionOf(context)).handlers;
-    } catch (error) {
-      return unavailable({ context, contexts, unavailable: errorMessage(error) });
-    }
-  };
-  server.onSocket(servePages(handlersOf));
+  server.onSocket(pages.onSocket);
   return { stop };
+}
+
+/**
+ * Replaces the session when its context names another server, as the commands of the buttons would
+ * use that one. New credentials matter only if the old ones have stopped working.
+ */
+async function followKubeconfig(
+  open: OpenContext,
+  {
+    options,
+    signal,
+    onMoved,
+  }: { options: DashboardOptions; signal: AbortSignal; onMoved: () => void },
+): Promise<void> {
+  while (!signal.aborted) {
+    await sleep(options.clock, REREAD_MS, signal);
+    if (signal.aborted) return;
+    try {
+      const access = { ...open.access.reopen(), context: open.access.context };
+      const [before, now] = [open.access.cluster.connection, access.cluster.connection];
+      const isRenewed = open.session.isLost() && JSON.stringify(before) !== JSON.stringify(now);
+      if (before.server === now.server && !isRenewed) continue;
+      const session = await startSession(access, { ...options, jobs: open.jobs });
+      if (signal.aborted) return await session.stop();
+      const old = open.session;
+      Object.assign(open, { access, session });
+      onMoved();
+      await old.stop();
+    } catch {
+      // The context is missing or its cluster is down, which the old session reports.
+    }
+  }
 }
 
 /**

@@ -1,12 +1,16 @@
 // The protocol between the dashboard's page and its backend. The page gets views, never the
 // cluster's objects or credentials. Only types: both sides import this file.
+import type {
+  ActionPreview,
+  BackupList,
+  DashboardAction,
+  JobView,
+  PortForward,
+  RunEvent,
+} from './action-protocol.ts';
+import type { Ref } from './ref.ts';
 
-export interface Ref {
-  readonly kind: string;
-  /** Empty for cluster-scoped objects. */
-  readonly namespace: string;
-  readonly name: string;
-}
+export type { Ref };
 
 /** `bad`: needs attention; `wait`: progresses by itself; `rest`: nothing runs, as intended. */
 export type StatusTone = 'ok' | 'wait' | 'bad' | 'rest';
@@ -214,7 +218,8 @@ export interface MetersView {
     readonly shared: number;
   };
   readonly fullest: ClaimView | undefined;
-  readonly left: { readonly count: number; readonly bytes: number };
+  /** Undefined until the audit has answered. */
+  readonly left: VolumeList['unused'] | undefined;
 }
 
 export interface EventView {
@@ -234,11 +239,22 @@ export interface ClusterEventView {
 }
 
 export interface VolumeRow extends Ref, ClaimView {
-  readonly isLeft: boolean;
-  /** Describes the volume's current or former owner. */
+  /** `unused` is the finding of the audit. `kept`: nothing mounts it, but it is no such finding. */
+  readonly use: 'used' | 'unused' | 'kept';
+  /** Whether the audit advises to delete it. */
+  readonly canDelete: boolean;
+  /** Describes the volume's current or former users. */
   readonly whose: string;
   readonly set: Ref | undefined;
   readonly createdMs: number | undefined;
+}
+
+export interface VolumeList extends TruncatedList<VolumeRow> {
+  /** The counts include the rows that are not shown. */
+  readonly unused: { readonly count: number; readonly bytes: number };
+  readonly nearlyFull: number;
+  /** Why the audit has not said which volumes are unused. */
+  readonly unknown: string | undefined;
 }
 
 export interface ServiceRow extends Ref {
@@ -282,6 +298,18 @@ export interface TruncatedList<T> {
   readonly total: number;
 }
 
+export interface StatusList<T> extends TruncatedList<T> {
+  /** The number of rows that need attention, including those that are not shown. */
+  readonly bad: number;
+}
+
+export interface LogQuery extends Ref {
+  readonly previous: boolean;
+  /** Empty or absent for all. */
+  readonly pod?: string;
+  readonly container?: string;
+}
+
 export interface LogLine {
   /** RFC 3339 with nine digits of a second, so that it sorts as text. */
   readonly time: string;
@@ -291,8 +319,12 @@ export interface LogLine {
 }
 
 export interface LogBatch {
+  /** Tells the page to discard the lines that it has. */
   readonly isFirst: boolean;
   readonly lines: readonly LogLine[];
+  /** The names to which the logs can be limited. */
+  readonly pods: readonly string[];
+  readonly containers: readonly string[];
   /** Notes on logs that are missing from the stream. */
   readonly notes: readonly string[];
 }
@@ -307,56 +339,14 @@ export interface PlannedObject {
   readonly notes: readonly string[];
   /** How the change loses data. */
   readonly losses: readonly string[];
+  readonly warnings: readonly { readonly message: string; readonly advice: readonly Advice[] }[];
   readonly advice: readonly Advice[];
 }
 
-/** What a button does. `value` is what the user has typed or chosen. */
-export interface DashboardAction {
-  readonly type: ActionType;
-  readonly target: Ref;
-  readonly value?: string;
-  /** A second value, such as the name of a copy, the text before an edit, or `loses data`. */
-  readonly other?: string;
-  /** The user has confirmed these losses of the preview. */
-  readonly confirmed?: readonly string[];
-}
-
-export type ActionType =
-  | 'scale'
-  | 'restart'
-  | 'undo'
-  | 'replace'
-  | 'renew'
-  | 'grow'
-  | 'snapshot'
-  | 'restoreSnapshot'
-  | 'backup'
-  | 'restore'
-  | 'break'
-  | 'mend'
-  | 'discard'
-  | 'apply'
-  | 'edit'
-  | 'advice'
-  | 'forward'
-  | 'shell'
-  | 'logs';
-
-export interface ActionPreview {
-  /** The commands as shell text. */
-  readonly commands: readonly string[];
-  /** The action's consequences. */
-  readonly note: string;
-  /** The losses of data that the user has to confirm. */
-  readonly losses: readonly string[];
-  readonly warnings: readonly string[];
-  /** Why the user cannot run the action. */
-  readonly refusal: string | undefined;
-}
-
-export interface PortForward extends Ref {
-  readonly port: number;
-  readonly url: string;
+export interface PlanView {
+  readonly objects: readonly PlannedObject[];
+  /** Why there is no forecast for now. */
+  readonly failure?: string;
 }
 
 export interface ExperimentView {
@@ -389,9 +379,20 @@ export interface TranscriptLine {
   readonly text: string;
 }
 
-export interface Finding {
-  readonly claim: string;
-  readonly holds: boolean;
+export interface AttemptView {
+  readonly guess: number;
+  readonly state: 'resetting' | 'running' | 'ended' | 'cancelled';
+  readonly lines: readonly TranscriptLine[];
+  readonly findings?: readonly { readonly claim: string; readonly holds: boolean }[];
+  readonly error?: string;
+  /** The guess counts for the score. */
+  readonly isJudged: boolean;
+}
+
+export interface AttemptsView {
+  readonly byId: Readonly<Record<string, AttemptView>>;
+  /** The experiment that the cluster shows. */
+  readonly latest: string | undefined;
 }
 
 interface Topic<Params, Data, Input = never> {
@@ -423,31 +424,50 @@ export interface Topics {
   readonly cluster: Topic<Nothing, ClusterView>;
   readonly rows: Topic<Nothing, RowsPatch>;
   readonly meters: Topic<Nothing, MetersView>;
-  readonly workload: Topic<Ref & { readonly from?: number }, WorkloadView | null>;
+  readonly workload: Topic<
+    Ref & { readonly from?: number; readonly member?: string },
+    WorkloadView | null
+  >;
   readonly film: Topic<Ref, TimelineView | null>;
   readonly figures: Topic<Ref, UsageChartsView | null>;
   readonly events: Topic<Ref, readonly EventView[]>;
   readonly happenings: Topic<Ref, readonly ClusterEventView[]>;
-  readonly volumes: Topic<Filter, TruncatedList<VolumeRow>>;
+  readonly volumes: Topic<Filter, VolumeList>;
   /** Changing `round` repeats the audit. */
-  readonly audit: Topic<{ readonly namespace: string; readonly round: number }, AuditResultView>;
+  readonly audit: Topic<Filter & { readonly round: string }, AuditResultView>;
   readonly snapshots: Topic<Filter, TruncatedList<SnapshotRow>>;
-  readonly services: Topic<Filter, TruncatedList<ServiceRow>>;
-  readonly nodes: Topic<Filter, TruncatedList<NodeRow>>;
-  readonly logs: Topic<Ref & { readonly previous: boolean }, LogBatch>;
+  readonly services: Topic<Filter, StatusList<ServiceRow>>;
+  readonly nodes: Topic<Filter, StatusList<NodeRow>>;
+  readonly logs: Topic<LogQuery, LogBatch>;
   /** The output is in base64. */
   readonly shell: Topic<Ref & { readonly container: string }, string, ShellInput>;
   readonly yaml: Topic<Ref & { readonly asManifest: boolean }, string>;
-  readonly check: Topic<DashboardAction, readonly PlannedObject[]>;
+  /** The forecast follows the cluster. */
+  readonly check: Topic<DashboardAction, PlanView>;
   readonly refusal: Topic<DashboardAction, string | null>;
   readonly preview: Topic<DashboardAction, ActionPreview>;
-  /** What the commands print. */
-  readonly run: Topic<DashboardAction, string>;
+  readonly run: Topic<DashboardAction, RunEvent>;
+  readonly jobs: Topic<
+    Nothing,
+    readonly JobView[],
+    { readonly cancel?: number; readonly dismiss?: number }
+  >;
+  /** Without `set`, all backups of the location. Changing `round` reads it again. */
+  readonly backups: Topic<
+    {
+      readonly location: string;
+      readonly namespace: string;
+      readonly set?: Ref;
+      readonly round: string;
+    },
+    BackupList
+  >;
   readonly lesson: Topic<Nothing, LessonView>;
-  readonly prepare: Topic<{ readonly id: string }, never>;
+  readonly attempts: Topic<Nothing, AttemptsView>;
+  /** Starts an experiment, or cancels the one that is running. `attempts` shows what happens. */
   readonly experiment: Topic<
-    { readonly id: string },
-    { readonly line: TranscriptLine } | { readonly findings: readonly Finding[] }
+    { readonly id: string; readonly guess: number } | { readonly cancel: true },
+    never
   >;
   readonly forwards: Topic<Nothing, readonly PortForward[], { readonly stop: string }>;
 }
@@ -464,5 +484,6 @@ export type PageMessage =
   | { readonly id: number; readonly close: true };
 
 export type ProcessMessage =
+  | { readonly id?: never; readonly isStopping: true }
   | { readonly id: number; readonly data: unknown }
   | { readonly id: number; readonly end: true; readonly error?: string };

@@ -3,13 +3,19 @@
 import type { Clock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import type { Random } from '../../core/base/random.ts';
-import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
 import type { WriteStep } from '../explain/written.ts';
+import type { CommandSettings } from './actions/action-tools.ts';
+import type { BackgroundJobs } from './actions/background-jobs.ts';
 import type { ProgramRunner } from './actions/job.ts';
 import { ClusterState } from './cluster/cluster-state.ts';
+import { VolumeUse } from './cluster/volume-use.ts';
 import { actionTopics } from './topics/action-topics.ts';
-import { auditTopic } from './topics/audit-topic.ts';
+import { auditOf, auditTopic } from './topics/audit-topic.ts';
+import { backupTopics } from './topics/backup-topics.ts';
 import { lessonTopics, type LessonOnPage } from './topics/lesson-topics.ts';
+import { listTopics } from './topics/list-topics.ts';
+import { planTopic } from './topics/plan-topic.ts';
 import { streamTopics } from './topics/stream-topics.ts';
 import type { Handlers } from './topics/topic.ts';
 import { viewTopics } from './topics/view-topics.ts';
@@ -20,6 +26,10 @@ export interface ContextAccess {
   readonly cluster: OpenCluster;
   readonly programs: ProgramRunner;
   readonly write: WriteStep;
+  /** The options that select the cluster. */
+  readonly flags: ClusterOptions;
+  /** Reads the context from the kubeconfig again. Throws if that no longer has it. */
+  reopen(): ContextAccess;
 }
 
 interface SessionOptions {
@@ -28,27 +38,36 @@ interface SessionOptions {
   readonly contexts: readonly string[];
   readonly isOneNamespace: boolean;
   readonly lesson: LessonOnPage | undefined;
+  readonly settings: CommandSettings;
+  readonly jobs: BackgroundJobs;
 }
 
 export interface Session {
   readonly handlers: Handlers;
+  isLost(): boolean;
   stop(): Promise<void>;
 }
 
 /** Throws when the cluster does not answer. */
 export async function startSession(
-  { context, cluster, programs, write }: ContextAccess,
-  { clock, random, contexts, isOneNamespace, lesson }: SessionOptions,
+  { context, cluster, programs, write, flags }: ContextAccess,
+  { clock, random, contexts, isOneNamespace, lesson, settings, jobs }: SessionOptions,
 ): Promise<Session> {
   const { client, connection, namespace } = cluster;
   const logger = silentLogger;
   const state = new ClusterState({ client, clock, random, logger, namespace, isOneNamespace });
   const stopping = new AbortController();
   const { signal } = stopping;
+  const tools = { state, cluster, flags, isOneNamespace, programs, write, settings, jobs, signal };
+  const audit = (scope: string | undefined) => auditOf(tools, scope);
+  const views = { write, volumeUse: new VolumeUse({ cache: state.cache, clock, audit }) };
   const handlers = {
-    ...viewTopics(state, { write, context, contexts, hasLesson: lesson !== undefined }),
-    ...actionTopics({ state, cluster, isOneNamespace, programs, write, signal }),
-    ...auditTopic({ cluster, clock, write, isOneNamespace }),
+    ...viewTopics(state, { ...views, context, contexts, hasLesson: lesson !== undefined }),
+    ...listTopics(state, views),
+    ...actionTopics(tools),
+    ...planTopic(tools),
+    ...backupTopics(tools),
+    ...auditTopic(tools),
     ...streamTopics(state, connection),
     ...lessonTopics(lesson),
   };
@@ -62,5 +81,5 @@ export async function startSession(
     await stop();
     throw error;
   }
-  return { handlers, stop };
+  return { handlers, stop, isLost: () => state.cache.lost !== undefined };
 }

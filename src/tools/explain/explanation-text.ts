@@ -1,11 +1,16 @@
 // Formats explanations for a terminal: one line for a healthy member, and a few for a waiting one.
+import { humanDuration } from '../../core/api/meta/duration.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
-import { terminalLine } from '../../core/base/terminal-text.ts';
+import { type Line, linesText } from '../../core/base/wrap-text.ts';
 import type { Explanation, MemberReport, Reason, Step } from './written.ts';
 
 /** Unreadable resources are listed once for all explanations. */
-export function explanationText(explanations: readonly Explanation[], nowMs: number): string {
-  const parts = explanations.map((explanation) => formatExplanation(explanation, nowMs));
+export function explanationText(
+  explanations: readonly Explanation[],
+  nowMs: number,
+  columns?: number,
+): string {
+  const parts = explanations.map((one) => linesText(explanationLines(one, nowMs), columns));
   const unread = new Set(explanations.flatMap((explanation) => explanation.unread));
   if (unread.size > 0) {
     parts.push(
@@ -16,7 +21,7 @@ export function explanationText(explanations: readonly Explanation[], nowMs: num
   return parts.join('\n');
 }
 
-function formatExplanation(explanation: Explanation, nowMs: number): string {
+function explanationLines(explanation: Explanation, nowMs: number): Line[] {
   const { object, namespace, summary, waits, members } = explanation;
   const place = namespace === '' ? '' : ` in ${namespace}`;
   const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);
@@ -25,7 +30,7 @@ function formatExplanation(explanation: Explanation, nowMs: number): string {
     object.startsWith('Service/') &&
     explanation.notes?.some((note) => note.startsWith('warning: '));
   const end = isQuiet && summary !== 'stopped' && !mayRefuse ? '; nothing is pending' : '';
-  const lines = [`${object.toLowerCase()}${place}: ${summary}${end}`];
+  const lines: Line[] = [`${object.toLowerCase()}${place}: ${summary}${end}`];
   lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
   for (const note of explanation.notes ?? []) lines.push(`  ${noteLine(note)}`);
   const width = Math.max(...members.map((member) => nameOf(member).length));
@@ -41,7 +46,7 @@ function formatExplanation(explanation: Explanation, nowMs: number): string {
       lines.push(...reasonLines({ ...reason, message, opens }, nowMs, indent));
     }
   }
-  return `${lines.map(terminalLine).join('\n')}\n`;
+  return lines;
 }
 
 export const noteLine = (note: string) => (note.startsWith('warning: ') ? note : `note: ${note}`);
@@ -60,25 +65,25 @@ function nameOf({ object, ordinals: { first, last } }: MemberReport): string {
   return last > first ? `${name}…${last}` : name;
 }
 
-function reasonLines(reason: Reason, nowMs: number, indent: string): string[] {
+function reasonLines(reason: Reason, nowMs: number, indent: string): Line[] {
   const { message, opens, opensAt, waitsFor, lastLines = [] } = reason;
   const leftMs = (parseTime(opensAt) ?? 0) - nowMs;
-  const when = leftMs >= 1000 ? `; continues in ${durationText(leftMs)}` : '';
+  const when = leftMs >= 1000 ? `; continues in ${humanDuration(leftMs)}` : '';
   // The awaited object is named in the message, and its remedies are printed in its own section.
   const steps = waitsFor === undefined ? opens : [];
   const lines = steps.flatMap(({ how, commands }) => [
-    `→ ${how}`,
-    ...commands.map((command) => `  ${command}`),
+    `${indent}→ ${how}`,
+    ...commands.map((command) => ({ command: `${indent}  ${command}` })),
   ]);
   // A single log line is not printed again if the message already quotes it.
   const isTold = lastLines.length === 1 && message.includes(lastLines[0]?.trim() ?? '');
-  const said = isTold ? [] : lastLines.map((line) => `│ ${line}`);
-  return [`${message}${when}`, ...said, ...lines].map((line) => `${indent}${line}`);
+  const said = isTold ? [] : lastLines.map((line) => ({ command: `${indent}│ ${line}` }));
+  return [`${indent}${message}${when}`, ...said, ...lines];
 }
 
 function ageText(since: string | undefined, nowMs: number): string {
   const sinceMs = parseTime(since);
-  return sinceMs === undefined ? '' : ` for ${durationText(Math.max(nowMs - sinceMs, 0))}`;
+  return sinceMs === undefined ? '' : ` for ${humanDuration(Math.max(nowMs - sinceMs, 0))}`;
 }
 
 export function availabilityText(rollout: Record<'leastAvailable' | 'replicas', number>): string {
@@ -87,26 +92,4 @@ export function availabilityText(rollout: Record<'leastAvailable' | 'replicas', 
   return leastAvailable === 0
     ? 'for a while, no pod is available'
     : `at least ${leastAvailable} of ${replicas} pods stay available`;
-}
-
-const UNITS = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
-  ['m', 60_000],
-  ['s', 1000],
-] as const;
-
-/**
- * Formats a duration as `45s`, `2m40s`, `3h5m` or `12d`. The second unit is omitted once the first
- * reaches ten.
- */
-export function durationText(ms: number): string {
-  const at = UNITS.findIndex(([, size]) => ms >= size);
-  const [unit, size] = UNITS[at] ?? ['s', 1000];
-  const count = Math.floor(ms / size);
-  const [lesser, lesserSize] = UNITS[at + 1] ?? ['', ms + 1];
-  const rest = Math.floor((ms % size) / lesserSize);
-  return count >= 10 || rest === 0 || at < 0
-    ? `${count}${unit}`
-    : `${count}${unit}${rest}${lesser}`;
 }

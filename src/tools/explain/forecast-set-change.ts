@@ -23,14 +23,14 @@ import {
   type SetKind,
 } from '../../statefulset/controller/set-kind.ts';
 import { objectArguments } from './plan/command.ts';
-import { findNamed, neededObjectKey, type ClusterFacts, type NeededObject } from './plan/facts.ts';
+import { findNamed, type ClusterFacts } from './plan/facts.ts';
 import { possibleLosses } from './plan/forecast/claim-forecast.ts';
 import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
 import { objectsNeededBy } from './plan/forecast/missing-config.ts';
 import type { SetChange } from './plan/forecast/stored-change.ts';
 import { notesOnDividedSet, notesOnElection, warningsOnCopy } from './plan/kinds/divided-notes.ts';
 import { readRoles } from './read-facts.ts';
-import { readExistence } from './read-needed-objects.ts';
+import { readNeededObjects } from './read-needed-objects.ts';
 import { writeForecast, type WriteStep } from './written.ts';
 
 const SET_KINDS = [
@@ -89,15 +89,8 @@ export async function forecastSetChange(
       ? await stallOf({ live, before, wanted }, context)
       : ({ reason: 'InvalidSpec', message: fault } as const);
   const needed = objectsNeededBy(stall && before ? before : wanted, facts);
-  const exists = await readExistence(
-    client,
-    needed.filter((object) => !comesWith(object, manifests)),
-  );
-  for (const object of needed)
-    if (comesWith(object, pruned)) exists.set(neededObjectKey(object), false);
-  for (const object of needed)
-    if (comesWith(object, manifests)) exists.set(neededObjectKey(object), true);
-  const forecast = forecastSet({ ...change, live: before, wanted, stall }, { ...facts, exists });
+  const known = await readNeededObjects(client, needed, { manifests, pruned });
+  const forecast = forecastSet({ ...change, live: before, wanted, stall }, { ...facts, ...known });
   const notes = [...forecast.notes, ...notesOnWaitingEdit(live, before)];
   return { ...writeForecast({ ...forecast, notes }, write), ...refusal };
 }
@@ -111,14 +104,6 @@ export function notesOnWaitingEdit(live: AnySet | undefined, running: AnySet | u
       ]
     : [];
 }
-
-const comesWith = ({ kind, namespace, name }: NeededObject, all: readonly KubernetesObject[]) =>
-  all.some(
-    (object) =>
-      object.kind === kind &&
-      nameOf(object) === name &&
-      ['', namespace].includes(namespaceOf(object)),
-  );
 
 function faultOf(wanted: AnySet, before: AnySet | undefined, { kind, facts }: Context) {
   const faults = kind.faultsOf(wanted);

@@ -1,17 +1,20 @@
 // Forecasts the effect of applying manifests, without changing the cluster.
 import type { Deployment } from '../../core/api/generated/types.ts';
-import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
+import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
+import { effectiveChanges } from '../../core/api/ordinal/effective-changes.ts';
 import { withoutNullFields } from '../../core/api/ordinal/null-fields.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
+import { withSharedLists } from '../../core/client/shared-lists.ts';
 import { STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
 import { showsSecret } from '../catalog/plan/hide-secrets.ts';
 import { notesOnNewBudget } from './forecast-budget.ts';
+import { withNextStartWarnings } from './forecast-next-start.ts';
 import { changedConfigKeys, withRestartWarnings } from './forecast-restarts.ts';
 import { forecastSetChange, setKindOf, type SetChangeForecast } from './forecast-set-change.ts';
 import { withLostDatabases } from './forecast-stops.ts';
@@ -58,6 +61,8 @@ export interface ForecastOptions {
   readonly appliedOf?: (manifest: KubernetesObject) => KubernetesObject | undefined;
   /** For a Helm upgrade: the steps that the caller prints in place of the workaround. */
   readonly given?: readonly Step[];
+  /** Helm 4 applies the release on the server, so the forecast starts from that dry run. */
+  readonly isOnServer?: boolean;
   /** The objects that are deleted together with the apply, as by a Helm upgrade. */
   readonly pruned?: readonly KubernetesObject[];
   /**
@@ -83,7 +88,10 @@ export interface OperatorForecast {
 }
 
 /** Returns forecasts in manifest order. Throws StatusError if an object cannot be read. */
-export async function forecast(
+export const forecast: typeof forecastAll = (client, manifests, options) =>
+  forecastAll(withSharedLists(client), manifests, options);
+
+async function forecastAll(
   client: Client,
   manifests: readonly KubernetesObject[],
   options: ForecastOptions,
@@ -91,6 +99,7 @@ export async function forecast(
   const { clock, namespace, writeStep: write = writeStep, foresee } = options;
   const kinds = new KindFinder(client);
   const forecasts: Forecast[] = [];
+  const stored: (KubernetesObject | undefined)[] = [];
   const changedConfigs = new Map<Forecast, readonly ConfigKey[]>();
   for (const manifest of manifests) {
     const kind = await kinds.find(manifest);
@@ -106,17 +115,20 @@ export async function forecast(
         foresee,
         applied: options.appliedOf?.(manifest),
         given: options.given,
+        isOnServer: options.isOnServer,
         manifests,
         pruned: options.pruned,
         onUnfinished: options.onUnfinished,
         hasNewSchema: hasNewSchema(manifest, kind, forecasts),
       };
-      const { sets = [], configKeys, ...alone } = await forecastOne(manifest, target);
+      const { sets = [], configKeys, wanted, ...alone } = await forecastOne(manifest, target);
       const own = afterEarlier(alone, forecasts);
+      const ofOperator = { ...options, ...place, isOnServer: false };
       const ofSets =
-        (await forecast(client, sets, { ...options, ...place }).catch(options.onUnfinished)) ?? [];
+        (await forecastAll(client, sets, ofOperator).catch(options.onUnfinished)) ?? [];
       const written = { ...known, ...place, ...own, ...writeNotes(own, write) };
       if (configKeys) changedConfigs.set(written, configKeys);
+      stored[forecasts.length] = wanted;
       forecasts.push(written, ...ofSets.filter(({ change }) => change !== 'none'));
       continue;
     }
@@ -129,7 +141,12 @@ export async function forecast(
     forecasts.push({ ...known, ...verdict, fields: [] });
   }
   const { pruned = [] } = options;
-  return await withRestartWarnings(forecasts, changedConfigs, { client, write, pruned });
+  const warned = await withRestartWarnings(forecasts, changedConfigs, { client, write, pruned });
+  return (
+    (await withNextStartWarnings(client, warned, { manifests, stored }).catch(
+      options.onUnfinished,
+    )) ?? warned
+  );
 }
 
 /** Whether the manifests change the object's CRD, which the dry run cannot take into account. */
@@ -167,6 +184,7 @@ interface Target {
   readonly foresee: ForecastOptions['foresee'];
   readonly applied: KubernetesObject | undefined;
   readonly given: ForecastOptions['given'];
+  readonly isOnServer: boolean | undefined;
   readonly manifests: readonly KubernetesObject[];
   readonly pruned: ForecastOptions['pruned'];
   readonly onUnfinished: ForecastOptions['onUnfinished'];
@@ -175,6 +193,7 @@ interface Target {
 
 interface OwnForecast extends Omit<Forecast, 'object' | 'namespace'> {
   readonly sets?: OperatorForecast['sets'];
+  readonly wanted?: KubernetesObject;
   /** The changed keys of a ConfigMap or a Secret. */
   readonly configKeys?: readonly ConfigKey[];
 }
@@ -187,7 +206,7 @@ async function forecastOne(manifest: KubernetesObject, target: Target): Promise<
   const { refusal, untried } = attempt;
   const live = withoutNullFields(attempt.live);
   const wanted = withoutNullFields(attempt.wanted);
-  const changes = live ? changedFields(live, wanted) : [];
+  const changes = live ? effectiveChanges(live, wanted) : [];
   const known = {
     change: changeOf({ isRefused: refusal !== undefined, isThere: live !== undefined, changes }),
     fields: maskSecrets(changes, manifest),
@@ -197,7 +216,10 @@ async function forecastOne(manifest: KubernetesObject, target: Target): Promise<
   const configKeys = live && known.change === 'update' ? changedConfigKeys(live, wanted) : [];
   if (configKeys.length > 0) return { ...known, configKeys };
   const tried = { ...attempt, live, wanted, placed, path, changes, known };
-  return (await forecastEffects(tried, target).catch(target.onUnfinished)) ?? known;
+  return {
+    ...((await forecastEffects(tried, target).catch(target.onUnfinished)) ?? known),
+    wanted,
+  };
 }
 
 interface TriedManifest extends ApplyAttempt, ReturnType<typeof locateManifest> {
@@ -277,7 +299,7 @@ export async function forecastChange(
 ): Promise<Forecast> {
   const namespace = namespaceOf(live);
   const kind = setKindOf(live);
-  const changes = changedFields(live, wanted);
+  const changes = effectiveChanges(live, wanted);
   const change = changeOf({ isRefused: false, isThere: true, changes });
   const known = { change, fields: maskSecrets(changes, live) };
   const place = { object: `${live.kind}/${nameOf(live)}`, namespace };

@@ -1,13 +1,16 @@
 // Finds the field conflicts of an upgrade that Helm applies on the server, with its own request.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { isConflict, StatusError } from '../../core/api/meta/status-error.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 import type { Forecast } from './forecast.ts';
-import { helmConflictsOf, locateManifest } from './try-apply.ts';
+import { dryRunOfHelm, locateManifest } from './try-apply.ts';
 
 export interface ReleaseForecast extends Forecast {
   /** Other managers own these fields, so Helm overwrites them only with `--force-conflicts`. */
   readonly conflicts?: readonly string[];
+  /** The object itself is invalid, so deleting the existing one would not help. */
+  readonly isInvalid?: true;
 }
 
 const FORCE = {
@@ -24,11 +27,7 @@ export async function withHelmConflicts(
   const kinds = new KindFinder(client);
   const result: ReleaseForecast[] = [];
   for (const forecast of forecasts) {
-    const manifest = manifests.find(
-      (object) =>
-        `${object.kind}/${nameOf(object)}` === forecast.object &&
-        [undefined, namespaceOf(object)].includes(forecast.namespace),
-    );
+    const manifest = manifestOf(forecast, manifests);
     const kind =
       manifest && /^(update|none)$/.test(forecast.change) && (await kinds.find(manifest));
     const causes = kind
@@ -50,4 +49,22 @@ export async function withHelmConflicts(
     );
   }
   return result;
+}
+
+export const manifestOf = (forecast: Forecast, manifests: readonly KubernetesObject[]) =>
+  manifests.find(
+    (object) =>
+      `${object.kind}/${nameOf(object)}` === forecast.object &&
+      [undefined, namespaceOf(object)].includes(forecast.namespace),
+  );
+
+async function helmConflictsOf(client: Client, located: ReturnType<typeof locateManifest>) {
+  try {
+    await dryRunOfHelm(client, located, { force: false });
+    return [];
+  } catch (error) {
+    // The forecast already has the server's other objections.
+    if (!(error instanceof StatusError)) throw error;
+    return isConflict(error) ? (error.status.details?.causes ?? []) : [];
+  }
 }

@@ -1,6 +1,7 @@
 // Reads volume usage from the kubelets that have the volumes mounted.
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
+import { isDiskFull } from '../../core/api/storage/full-disk.ts';
 import type { Client } from '../../core/client/client.ts';
 import {
   mountedClaims,
@@ -37,10 +38,13 @@ export async function readClaimUsage(
 
 export function claimUsageIn(summaries: readonly NodeSummary[]): Map<string, ClaimUsageStats> {
   const fills = new Map<string, ClaimUsageStats>();
-  for (const { key, stats } of summaries.flatMap(mountedClaims)) {
-    const { capacityBytes, availableBytes } = stats;
-    if (capacityBytes === undefined || availableBytes === undefined) continue;
-    fills.set(key, { ...stats, capacityBytes, availableBytes });
+  for (const summary of summaries) {
+    const ofNode = isDiskFull(summary.node?.fs) && { isNodeFull: true as const };
+    for (const { key, stats } of mountedClaims(summary)) {
+      const { capacityBytes, availableBytes } = stats;
+      if (capacityBytes === undefined || availableBytes === undefined) continue;
+      fills.set(key, { ...stats, capacityBytes, availableBytes, ...ofNode });
+    }
   }
   return fills;
 }

@@ -8,6 +8,7 @@ import {
 } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { retentionPolicy } from '../../core/api/ordinal/retention-policy.ts';
 import { resourceQuotas } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
@@ -27,7 +28,6 @@ import type { Client } from '../../core/client/client.ts';
 import { readDriverNames } from '../../core/client/csi-drivers.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
-import { retentionPolicy } from '../../statefulset/controller/plan/retention.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { reportsNoSpace } from './plan/volumes/explain-full-volume.ts';
 import { readCrashLogs } from './read-logs.ts';
@@ -175,10 +175,7 @@ async function readNodes(
 /** The newest Kubernetes minor version that changed the controller's decisions. */
 const NEWEST_MINOR = 37;
 
-export interface ServerFacts extends Pick<ClusterFacts, 'options'> {
-  /** The cluster is one of `ordinal up`. */
-  readonly isOrdinal?: boolean;
-}
+export type ServerFacts = Pick<ClusterFacts, 'options' | 'isOrdinal'>;
 
 /** Derives the controller's options from the server version, and detects an Ordinal cluster. */
 export async function readServerFacts(client: Client, unread: string[] = []): Promise<ServerFacts> {

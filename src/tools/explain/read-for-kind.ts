@@ -29,11 +29,12 @@ import { withSetDefaults } from '../../statefulset/controller/plan/observed-set.
 import { readDataOutside } from '../stops/read-databases.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
 import type { ClusterFacts } from './plan/facts.ts';
+import { neededAtNextStart } from './plan/pods/next-start.ts';
 import { objectsNeededForUndo } from './plan/sets/undo-step.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
 import { readClusterFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
-import { readExistence } from './read-needed-objects.ts';
+import { readNeededObjects } from './read-needed-objects.ts';
 
 export interface FactsRequest {
   readonly client: Client;
@@ -98,11 +99,8 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
   const asked = base.facts.pods.filter(isWanted);
   const fills = readClaimUsage(client, asked.length > 0 ? asked : base.facts.pods);
   const sets = [...(plain ?? []), ...ordinal];
-  const more = await allOf({
-    exists: readExistence(
-      client,
-      sets.flatMap((set) => objectsNeededForUndo(set, base.facts)),
-    ),
+  const { needed, ...more } = await allOf({
+    needed: readNeededObjects(client, neededByAsked(question, { ...base.facts, ...lists, sets })),
     fills,
     dataOutside: readDatabases(question, name === undefined ? base.facts.pods : asked),
     roles: ordinal.some(isDividedSet) ? readRoles(client, selection) : undefined,
@@ -117,9 +115,21 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
     definitions: namespace === undefined ? read(others.customResourceDefinitions) : undefined,
   });
   return {
-    facts: { ...base.facts, ...lists, ...more, sets },
+    facts: { ...base.facts, ...lists, ...more, ...needed, sets },
     unread: [...new Set([...base.unread, ...unread])].toSorted(),
   };
+}
+
+/** Only the objects that the answer can name are read. */
+function neededByAsked({ kind, name }: FactsRequest, facts: ClusterFacts) {
+  const { sets = [], deployments: ofDeployments = [], daemonSets = [] } = facts;
+  const isAsked = (object: KubernetesObject) =>
+    name === undefined || nameOf(object).startsWith(name) || name.startsWith(`${nameOf(object)}-`);
+  const ofUndo = sets.flatMap((set) => objectsNeededForUndo(set, facts));
+  if (![...WITH_DATABASES, 'DaemonSet', 'Pod'].includes(kind)) return ofUndo;
+  const lone = kind === 'Pod' ? facts.pods : [];
+  const workloads = [...sets, ...ofDeployments, ...daemonSets, ...lone].filter(isAsked);
+  return [...ofUndo, ...workloads.flatMap((object) => neededAtNextStart(object, facts))];
 }
 
 const WITH_DATABASES: readonly (ExplainedKind | undefined)[] = [
@@ -158,9 +168,6 @@ async function readReleased({ client, kind }: FactsRequest, facts: ClusterFacts)
   return released && (await withoutLostVolumes(client, released));
 }
 
-/**
- * An object that the user may not read is left out, and the advice then names it as a condition.
- */
 /** StorageClasses show whether a full volume can be expanded. Without them, that is assumed. */
 async function readClasses(client: Client, fills: NonNullable<ClusterFacts['fills']>) {
   if (![...fills.values()].some(isFull)) return undefined;

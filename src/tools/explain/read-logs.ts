@@ -5,6 +5,7 @@ import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/ob
 import type { Client } from '../../core/client/client.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import { redact, redactLabelledSecrets, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
+import { latestSignOf } from '../catalog/plan/log-signs.ts';
 import { logKey } from './plan/facts.ts';
 import { CRASH_LOOP_THRESHOLDS } from './plan/pods/explain-crash.ts';
 import { withoutGoStackTraces } from './plan/pods/go-stack-trace.ts';
@@ -93,10 +94,17 @@ export async function readLog(
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const text = await client.transport.request({ method: 'GET', path, query, signal });
     if (typeof text !== 'string') return '';
-    const end = withoutGoStackTraces(text.trimEnd().split('\n')).slice(-lines).join('\n');
+    const end = endOf(withoutGoStackTraces(text.trimEnd().split('\n')), lines).join('\n');
     const secrets = (pod.spec?.containers ?? []).flatMap(secretsInContainer);
     return redactLabelledSecrets(redact(end, secrets));
   } catch {
     return '';
   }
+}
+
+/** A cause that lasts keeps its line, although a long shutdown or a trace has followed it. */
+function endOf(log: readonly string[], lines: number): string[] {
+  const end = log.slice(-lines);
+  const { line } = latestSignOf(['quota', 'quorum', 'damage'], log) ?? {};
+  return line === undefined || end.includes(line) ? end : [line, ...end];
 }

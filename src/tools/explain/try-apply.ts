@@ -1,8 +1,9 @@
 // The request of `kubectl apply`. `plan` sends it as a dry run, and `apply` for real.
 import { statefulSetDefaults } from '../../core/api/apps/statefulset-defaults.ts';
+import { serviceDefaults } from '../../core/api/core/service/service-defaults.ts';
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
-import type { StatefulSet } from '../../core/api/generated/types.ts';
-import { DecodeError, plainMessage } from '../../core/api/meta/decode-context.ts';
+import type { Service, StatefulSet } from '../../core/api/generated/types.ts';
+import { DecodeError, decodeFault, plainMessage } from '../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../core/api/meta/decode.ts';
 import {
   isJsonObject,
@@ -52,6 +53,8 @@ interface Target {
   readonly applied?: KubernetesObject | undefined;
   /** Helm does not record the manifest in the object, whose annotations have a size limit. */
   readonly isOfHelm?: boolean;
+  /** Helm 4 applies the release on the server. Conflicts are assumed to be overwritten. */
+  readonly isOnServer?: boolean | undefined;
   /** The object's CRD changes first, so the present schema has no say. */
   readonly hasNewSchema?: boolean;
   readonly onWarning?: TransportRequest['onWarning'];
@@ -122,9 +125,19 @@ export const tryApply = (manifest: KubernetesObject, target: Target): Promise<Ap
 
 async function tryOnce(manifest: KubernetesObject, target: Target): Promise<ApplyAttempt> {
   const { live, merged, send } = await prepare(manifest, target);
+  const { client, path, isOnServer } = target;
   try {
-    return { live, wanted: await send(DRY_RUN), refusal: undefined, untried: undefined };
+    const wanted = await (isOnServer
+      ? dryRunOfHelm(client, { placed: manifest, path }, { force: true })
+      : send(DRY_RUN));
+    return { live, wanted, refusal: undefined, untried: undefined };
   } catch (error) {
+    // The defaults cannot be filled in beside a wrong quantity.
+    const undecodable = undecodableField(merged, error);
+    if (undecodable !== undefined) {
+      const wanted = merged as unknown as KubernetesObject;
+      return { live, wanted, refusal: undecodable, untried: undefined };
+    }
     const wanted = withDefaults(merged, target.nowMs);
     const untried =
       target.hasNewSchema && isSchemaFault(error)
@@ -134,19 +147,14 @@ async function tryOnce(manifest: KubernetesObject, target: Target): Promise<Appl
       const refusal = untried === NO_NAMESPACE ? await tryElsewhere(manifest, target) : undefined;
       return { live, wanted, refusal, untried: refusal === undefined ? untried : undefined };
     }
-    if (!isRefusal(error, manifest)) throw error;
+    if (!isRefusal(error, manifest) && !(isOnServer && isUnmergeable(error))) throw error;
     const message = errorMessage(error);
-    const kind = builtinKindOf(manifest);
     // For a patch that it cannot decode, the server quotes the whole object and may name no field.
     const clearer = message.includes('patch: Invalid value:')
       ? await tryCreate(manifest, target)
       : undefined;
-    const ofQuantity =
-      kind !== undefined && /quantit(y|ies)/.test(message)
-        ? decodeFault(manifest, kind)
-        : undefined;
     const hint = isConflict(error) ? ', or remove resourceVersion and uid from the manifest' : '';
-    const refusal = ofQuantity ?? clearer ?? `${message}${hint}`;
+    const refusal = clearer ?? `${message}${hint}`;
     return { live, wanted, refusal, untried: undefined };
   }
 }
@@ -159,17 +167,24 @@ async function tryElsewhere(manifest: KubernetesObject, { client, path }: Target
   const moved = { ...manifest, metadata: { ...manifest.metadata, namespace: 'default' } };
   const other = path.replace(/\/namespaces\/[^/]+\//, '/namespaces/default/');
   const refusal = await tryCreate(moved, { client, path: other });
-  const isMistake = / is invalid: |cannot be handled as/.test(refusal ?? '');
+  const isMistake = / is invalid: |cannot be handled as|: Invalid value: /.test(refusal ?? '');
   return isMistake ? refusal : undefined;
 }
 
-function decodeFault(manifest: KubernetesObject, type: string): string | undefined {
+/**
+ * Names the field and the value for which the server has refused a built-in object, if it could not
+ * decode them. Its own message for a quantity names neither, and that for a patch quotes it all.
+ */
+export function undecodableField(object: JsonObject, refusal: unknown): string | undefined {
+  const type = builtinKindOf(object as unknown as KubernetesObject);
+  const isUnclear = /quantit(y|ies)|patch: Invalid value:/.test(errorMessage(refusal));
+  if (type === undefined || !isUnclear) return undefined;
   try {
-    decodeObject(manifest as unknown as JsonObject, { type });
+    decodeObject(object, { type });
     return undefined;
   } catch (error) {
-    if (error instanceof DecodeError) return plainMessage(error);
-    throw error;
+    if (!(error instanceof DecodeError)) throw error;
+    return type === 'Secret' ? plainMessage(error) : decodeFault(error, object);
   }
 }
 
@@ -187,33 +202,31 @@ export async function tryCreate(
     return undefined;
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    const message = errorMessage(error);
+    const message = undecodableField(body, error) ?? errorMessage(error);
     // A name conflict or an exceeded quota is caused by the existing object, and ends when that is
     // deleted.
     return isAlreadyExists(error) || message.includes('exceeded quota') ? undefined : message;
   }
 }
 
-/** The field conflicts in a dry run of Helm's server-side apply. */
-export async function helmConflictsOf(
+/** Sends Helm's server-side apply as a dry run, and returns the object. Throws StatusError. */
+export async function dryRunOfHelm(
   client: Client,
-  { placed, path }: ReturnType<typeof locateManifest>,
+  { placed, path }: { placed: KubernetesObject; path: string },
+  { force }: { force: boolean },
 ) {
-  try {
-    await client.transport.request({
-      method: 'PATCH',
-      path: `${path}/${encodeURIComponent(nameOf(placed))}`,
-      query: { fieldManager: 'helm', dryRun: 'All' },
-      contentType: 'application/apply-patch+yaml',
-      body: placed,
-    });
-    return [];
-  } catch (error) {
-    // The forecast already has the server's other objections.
-    if (!(error instanceof StatusError)) throw error;
-    return isConflict(error) ? (error.status.details?.causes ?? []) : [];
-  }
+  return (await client.transport.request({
+    method: 'PATCH',
+    path: `${path}/${encodeURIComponent(nameOf(placed))}`,
+    query: { fieldManager: 'helm', dryRun: 'All', force: String(force) },
+    contentType: 'application/apply-patch+yaml',
+    body: placed,
+  })) as unknown as KubernetesObject;
 }
+
+/** The server answers a repeated variable or port, or an unknown field, with an internal error. */
+export const isUnmergeable = (error: unknown) =>
+  error instanceof StatusError && /failed to create typed (patch|live) object/.test(error.message);
 
 export const NO_NAMESPACE = 'its namespace does not exist yet';
 export const NO_PERMISSION = 'you have no permission to change it';
@@ -280,6 +293,13 @@ function withDefaults(object: JsonObject, nowMs: number): KubernetesObject {
       now: formatTime(nowMs),
     } as const;
     statefulSetDefaults(copy as StatefulSet, context);
+  }
+  if (copy.kind === 'Service' && copy.apiVersion === 'v1') {
+    try {
+      serviceDefaults(copy as Service);
+    } catch {
+      // The refusal names the malformed value.
+    }
   }
   return copy;
 }

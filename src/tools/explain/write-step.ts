@@ -1,6 +1,5 @@
 // Formats suggested steps for this installation and the selected cluster.
 import { commandWriter, type WriterOptions } from '../../core/shell/command-writer.ts';
-import { withLocalInvocation } from '../../core/shell/printed-commands.ts';
 import { MANIFEST, type Command } from './plan/command.ts';
 import type { WriteStep } from './written.ts';
 
@@ -11,7 +10,7 @@ export function stepWriter(options: WriterOptions, manifest = MANIFEST): WriteSt
     args: command.args.map((word) => (word === MANIFEST ? manifest : word)),
   });
   return ({ how, commands }) => ({
-    how: withLocalInvocation(write.message(how)),
+    how: write.remedy(how),
     commands: commands
       .map(withManifest)
       .map(write.command)

@@ -4,6 +4,7 @@ import { isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isInvalid } from '../../core/api/meta/status-error.ts';
 import { events, pods } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
+import { textTable } from '../../core/base/pure/text-table.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import { scaleObject } from '../../core/client/scale-object.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
@@ -13,7 +14,7 @@ import type { ClusterEvent } from '../explain/plan/events/cluster-event.ts';
 import { why } from '../explain/why.ts';
 import type { LessonJournal } from './journal.ts';
 import { NAMESPACE as namespace, NOTE_FILE, type LessonObjects } from './lesson-objects.ts';
-import type { ManifestName } from './manifests.ts';
+import { LARGER_SIZE, type ManifestName } from './manifests.ts';
 
 export interface LessonCommand extends Command {
   /** For a reader without kubectl, where `ordinal` does not take the same arguments. */
@@ -79,12 +80,12 @@ export class ExperimentOperations {
     });
   }
 
-  /** Returns false if the patch is rejected. */
-  async patch(target: string, path: string, value: string): Promise<boolean> {
-    const body = [{ op: 'replace', path, value }];
+  /** Patches the size at `path`, as `file` would. Returns false if the patch is rejected. */
+  async enlarge(target: string, path: string, file: ManifestName): Promise<boolean> {
+    const body = [{ op: 'replace', path, value: LARGER_SIZE }];
     this.#kubectlOr(['patch', target, '--type=json', '-p', JSON.stringify(body)], {
-      args: ['apply', '-f', 'edited.yaml'],
-      comment: `the manifest of ${target}, with ${value} at ${path}`,
+      args: ['apply', '-f', file],
+      comment: `${target} with ${LARGER_SIZE}`,
     });
     const { objects, name } = this.#stage.find(target);
     try {
@@ -274,14 +275,10 @@ export class ExperimentOperations {
   }
 
   #printTable(head: readonly string[], rows: readonly (readonly (string | undefined)[])[]): void {
-    const all = [head, ...rows];
-    const widths = head.map((_, at) => Math.max(...all.map((row) => row[at]?.length ?? 0)));
-    const lines = all.map((row) =>
-      row
-        .map((cell = '', at) => cell.padEnd(widths[at] ?? 0))
-        .join('   ')
-        .trimEnd(),
-    );
+    const cells = rows.map((row) => row.map((cell = '') => cell));
+    const lines = textTable([head, ...cells])
+      .trimEnd()
+      .split('\n');
     this.#print(rows.length === 0 ? ['No resources found'] : lines);
   }
 }

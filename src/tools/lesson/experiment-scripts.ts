@@ -143,13 +143,14 @@ export const EXPERIMENT_SCRIPTS: {
       await bench.untilProbeFails('peers-0');
       const alone = await bench.showPods('peers');
       await bench.showWhy('peers');
-      await bench.deleteSet('peers');
+      return { stuck: isSame(alone.map(nameOf), ['peers-0']) && !alone.some(isReady) };
+    },
+  },
+  'in-parallel': {
+    async perform(bench) {
       await bench.apply('peers-parallel.yaml');
       const all = await bench.rollout('statefulset/peers');
-      return {
-        stuck: isSame(alone.map(nameOf), ['peers-0']) && !alone.some(isReady),
-        parallel: all.filter(isReady).length === 3,
-      };
+      return { parallel: all.filter(isReady).length === 3 };
     },
   },
   'data-is-yours': {
@@ -185,14 +186,10 @@ export const EXPERIMENT_SCRIPTS: {
     needs: 'db.yaml',
     async perform(bench) {
       const size = '/spec/resources/requests/storage';
-      const isSetChanged = await bench.patch(
-        'statefulset/db',
-        `/spec/volumeClaimTemplates/0${size}`,
-        '32Mi',
-      );
+      const ofTemplate = `/spec/volumeClaimTemplates/0${size}`;
       return {
-        refused: !isSetChanged,
-        claimAsks: await bench.patch('pvc/data-db-0', size, '32Mi'),
+        refused: !(await bench.enlarge('statefulset/db', ofTemplate, 'db-larger.yaml')),
+        claimAsks: await bench.enlarge('pvc/data-db-0', size, 'pvc-larger.yaml'),
       };
     },
   },
@@ -207,12 +204,13 @@ export const EXPERIMENT_SCRIPTS: {
       await bench.rollout('statefulset/db');
       const note = await bench.read('db-0');
       await bench.deleteSet('db');
+      const left = await bench.showClaims('db');
       await bench.deleteClaimsOf('db');
       return {
         podsGo: pods.length === 0,
         claimsStay: isSame(claims.map(nameOf), CLAIMS),
         inherited: note === 'still here',
-        cleared: (await bench.showClaims('db')).length === 0,
+        cleared: (await bench.showClaims('db')).length === 0 && isSame(left.map(nameOf), CLAIMS),
       };
     },
   },

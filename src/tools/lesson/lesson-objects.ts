@@ -7,11 +7,9 @@ import type {
 } from '../../core/api/generated/types.ts';
 import { isTerminating, nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
-import { breakagesOf } from '../../core/api/ordinal/breakage.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   deployments,
-  nodes,
   persistentVolumeClaims,
   pods,
   services,
@@ -20,6 +18,7 @@ import {
 import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { assert } from '../../core/base/pure/assert.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import { execInPod } from '../../core/client/exec.ts';
@@ -27,7 +26,7 @@ import { objectsOf } from '../../core/client/manifest-objects.ts';
 import { namesResource } from '../../core/client/object-words.ts';
 import { deleteClaim } from '../../core/volume-guard/guard.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
-import { CLAIM_SIZE, MANIFESTS, MEMBER_COUNT, type ManifestName } from './manifests.ts';
+import { MANIFESTS, type ManifestName } from './manifests.ts';
 
 /** A cluster dedicated to the lesson, which deletes objects there without asking. */
 export interface LessonCluster {
@@ -78,7 +77,7 @@ export class LessonObjects {
       if (await isSo()) return;
       if (monotonicMs(this.clock) > endMs) {
         throw new OrdinalError('ORD_LESSON_STUCK', `the lesson timed out waiting until ${what}`, {
-          action: 'run ordinal doctor to check this machine',
+          action: `run the experiment again; if it times out again, check this machine with ${quotedCommand('ordinal', 'doctor')}`,
         });
       }
       await sleep(this.clock, POLL_MS, this.#signal);
@@ -156,49 +155,10 @@ export class LessonObjects {
     return { isDone: exitCode === 0, said: `${stdout.toString()}${stderr.toString()}`.trim() };
   }
 
-  /** Undoes all earlier changes, so that only `file` runs and its volumes have no notes. */
-  async reset(file: ManifestName | undefined): Promise<void> {
-    const { items } = await this.cluster.client.resource(nodes).list();
-    for (const node of items)
-      if (breakagesOf(node).length > 0) await this.cluster.heal(nameOf(node));
-    const workload = file && objectsIn(file).at(-1);
-    const all = (Object.keys(MANIFESTS) as ManifestName[]).flatMap(objectsIn);
-    const others = all.filter((object) => nameOf(object) !== workload?.metadata.name);
-    await Promise.all(others.map((object) => this.delete(targetOf(object))));
-    await Promise.all([...new Set(others.map(nameOf))].map((app) => this.#clear(app)));
-    if (!workload) return;
-    if (await this.#isSpoilt(workload)) {
-      await this.delete(targetOf(workload));
-      await this.#clear(nameOf(workload));
-    }
+  /** Applies a manifest, and waits for its workload, which comes last. */
+  async start(file: ManifestName): Promise<void> {
     await this.apply(file);
-    // The command is retried, because on a node that was just off, pods are reported as ready
-    // before they run again.
-    await this.until('the notes are wiped', async () => {
-      const running = await this.settled(targetOf(workload));
-      const wipes = running.map((pod) => this.exec(nameOf(pod), ['rm', '-f', NOTE_FILE]));
-      const outcomes = await Promise.allSettled(wipes);
-      return outcomes.every((result) => result.status === 'fulfilled' && result.value.isDone);
-    });
-  }
-
-  /**
-   * Whether the workload must be recreated: PVCs cannot shrink, and an unready member may block a
-   * corrected template.
-   */
-  async #isSpoilt(workload: KubernetesObject): Promise<boolean> {
-    const [running, claims] = await Promise.all([
-      this.pods(nameOf(workload)),
-      this.claims(nameOf(workload)),
-    ]);
-    const isChanged = (claim: PersistentVolumeClaim) =>
-      isTerminating(claim) || claim.spec?.resources?.requests?.['storage'] !== CLAIM_SIZE;
-    return !running.every(isRunningReady) || claims.length > MEMBER_COUNT || claims.some(isChanged);
-  }
-
-  async #clear(app: string): Promise<void> {
-    await this.untilNoPods(app);
-    await this.deleteClaims(app);
+    await this.settled(targetOf(objectsIn(file).at(-1)!));
   }
 }
 

@@ -3,6 +3,7 @@ import type { Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
 import { watch } from '../explain/watch.ts';
+import { emptyCluster, readInitialState } from './empty-cluster.ts';
 import { ExperimentOperations, type LessonEvent } from './experiment-operations.ts';
 import { EXPERIMENT_SCRIPTS, type ExperimentScript } from './experiment-scripts.ts';
 import { LessonJournal } from './journal.ts';
@@ -14,16 +15,17 @@ export interface Finding {
   readonly holds: boolean;
 }
 
-/**
- * Experiments can run in any order and repeatedly, one at a time. `prepare` and `run` throw
- * OrdinalError: `ORD_LESSON_WHAT` for an unknown ID, `ORD_LESSON_STUCK`, and `ORD_INTERRUPTED`
- * after `stop`.
- */
+/** Only then has the experiment shown its answer. */
+export const isObserved = (findings: readonly Finding[]) => findings.every(({ holds }) => holds);
+
+/** Experiments can run in any order and repeatedly, one at a time. */
 export interface Lesson {
-  /** Puts the cluster into the experiment's initial state. `run` also does this. */
-  prepare(id: string): Promise<void>;
-  /** Returns a finding for each statement of the experiment. */
-  run(id: string, report: (event: LessonEvent) => void): Promise<Finding[]>;
+  /**
+   * Resets the cluster, runs the experiment, and returns a finding for each of its statements.
+   * Throws the signal's reason, or OrdinalError: `ORD_LESSON_WHAT` for an unknown ID,
+   * `ORD_LESSON_STUCK`, and `ORD_INTERRUPTED` after `stop`.
+   */
+  run(id: string, report: (event: LessonEvent) => void, signal?: AbortSignal): Promise<Finding[]>;
   /** Leaves the cluster as it is. */
   stop(): Promise<void>;
 }
@@ -35,7 +37,7 @@ export async function startLesson(
 ): Promise<Lesson> {
   const stopping = new AbortController();
   const { signal } = stopping;
-  const stage = new LessonObjects(cluster, clock, signal);
+  const initial = await readInitialState(cluster.client);
   const journal = new LessonJournal();
   let watching = Promise.resolve();
   await new Promise((begun, failed) => {
@@ -56,12 +58,13 @@ export async function startLesson(
     return done;
   };
   return {
-    prepare: (id) => inTurn(() => stage.reset(experimentOf(id).needs)),
-    run: (id, report) =>
+    run: (id, report, cancelled = signal) =>
       inTurn(async () => {
         const experiment = experimentOf(id);
+        const stage = new LessonObjects(cluster, clock, AbortSignal.any([signal, cancelled]));
         const bench = new ExperimentOperations(stage, journal, report);
-        await stage.reset(experiment.needs);
+        await emptyCluster(stage, initial);
+        if (experiment.needs) await stage.start(experiment.needs);
         await bench.catchUp();
         journal.listen((clusterEvent) => report({ type: 'happening', happening: clusterEvent }));
         const verdicts = await experiment.perform(bench).finally(() => journal.listen(undefined));
@@ -77,7 +80,7 @@ export async function startLesson(
   };
 }
 
-function experimentOf(id: string) {
+export function experimentOf(id: string) {
   const experiment = STEPS.flatMap(({ experiments }) => experiments).find(
     (candidate) => candidate.id === id,
   );

@@ -1,8 +1,9 @@
 // The manifests of the lesson, as learners read them. They need no registry, and their pods run as
 // plain processes, too.
 
-export const CLAIM_SIZE = '16Mi';
-export const MEMBER_COUNT = 3;
+const CLAIM_SIZE = '16Mi';
+export const LARGER_SIZE = '32Mi';
+const MEMBER_COUNT = 3;
 
 /**
  * A selector and pod template that end inside the container, so that callers can append its fields.
@@ -51,6 +52,16 @@ spec:
   serviceName: ${name}${policy}
 ${template(name)}`;
 
+const db = (size: string) => `${service('db')}
+${set('db')}
+${MOUNT}
+  volumeClaimTemplates: # each member gets a PVC like this
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: ${size} } }
+`;
+
 const peers = (policy?: string) => `${service('peers')}
 ${set('peers', policy)}
           readinessProbe: # ready when it finds the last member, by its full name
@@ -69,14 +80,14 @@ spec:
   resources: { requests: { storage: ${CLAIM_SIZE} } } # how large
 ---
 ${deployment('notes', 'persistentVolumeClaim: { claimName: notes } # the PVC above')}`,
-  'db.yaml': `${service('db')}
-${set('db')}
-${MOUNT}
-  volumeClaimTemplates: # each member gets a PVC like this
-    - metadata: { name: data }
-      spec:
-        accessModes: [ReadWriteOnce]
-        resources: { requests: { storage: ${CLAIM_SIZE} } }
+  'db.yaml': db(CLAIM_SIZE),
+  'db-larger.yaml': db(LARGER_SIZE),
+  'pvc-larger.yaml': `apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: data-db-0 }
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: { requests: { storage: ${LARGER_SIZE} } }
 `,
   'peers.yaml': peers(),
   'peers-parallel.yaml': peers('\n  podManagementPolicy: Parallel # the only difference'),

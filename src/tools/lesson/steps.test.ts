@@ -52,3 +52,12 @@ test('the lesson uses no jargon that it does not explain', () => {
   const jargon = /\b(context|taint|namespace|kubelet|DNS|revision|provisioner|schedul|API|quorum)/i;
   expect(passages.map(({ text }) => text).filter((text) => jargon.test(text))).toEqual([]);
 });
+
+test('the lesson names the limits of an order, and of a volume that two pods share', () => {
+  const moralOf = (id: string) => experiments.find((experiment) => experiment.id === id)?.moral;
+  expect(moralOf('in-order')).toMatch(
+    /no such order when members fail, or when the set is deleted/,
+  );
+  expect(moralOf('deployment-for-database')).toMatch(/only because they share a node/);
+  expect(FAREWELL).not.toMatch(/starts|stops/);
+});

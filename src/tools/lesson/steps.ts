@@ -2,14 +2,14 @@
 import type { Experiment, LessonStep } from './experiment.ts';
 
 export const WELCOME =
-  'Some applications, such as databases and queues, must keep their data. This ' +
-  'lesson shows how Kubernetes runs them, in seven steps and about fifteen minutes. ' +
-  'In each experiment you guess first, and then it runs for real on a small, ' +
-  'temporary Kubernetes of your own. You cannot break anything.';
+  'Databases and queues must keep their data. This lesson shows how Kubernetes runs them, in ' +
+  'seven steps and about fifteen minutes. You guess first, and then each experiment runs on a ' +
+  'temporary Kubernetes of your own. You cannot break anything: each one starts afresh, and ' +
+  'deletes whatever you have changed there.';
 
 export const FAREWELL =
   'A StatefulSet gives each of its pods a stable name and its own ' +
-  'volume, and it starts, stops and updates them in order. The data ' +
+  'volume, and it scales and updates them in order. The data ' +
   'in the volumes remains your responsibility.';
 
 const podsComeAndGo = {
@@ -97,7 +97,7 @@ const deploymentForDatabase = {
   words: [{ word: 'scale', meaning: 'To change the number of replicas.' }],
   intro:
     'Is a Deployment with a PVC enough for a database? We scale notes to ' +
-    'two pods, and each writes its own name into /data/note.',
+    'two pods on your one node, and each writes its own name into /data/note.',
   manifests: [],
   question: 'What does the first pod read from that file afterwards?',
   choices: [
@@ -114,7 +114,9 @@ const deploymentForDatabase = {
   moral:
     'All pods of a Deployment use the same PVC. Two databases that ' +
     'write to the same files corrupt them. Each needs its own volume, ' +
-    'and must get the same one after a restart.',
+    'and must get the same one after a restart. Here both pods run only because they share ' +
+    'a node. On another node, the second pod usually cannot start, because most disks ' +
+    'attach to one node at a time (ReadWriteOnce).',
 } as const satisfies Experiment;
 
 const namesStay = {
@@ -202,10 +204,11 @@ const inOrder = {
     down: 'They stopped from the highest ordinal down, each after the previous one was gone.',
     up: 'They started from ordinal 0 up, each after the previous one was ready.',
   },
-  mistake: { kind: 'belief', text: 'members start and stop in any order' },
+  mistake: { kind: 'belief', text: 'a set is scaled in no particular order' },
   moral:
-    'An application can rely on this order: the first member ' +
-    'initializes the group, and the others join one at a time.',
+    'By default, a set keeps this order when it is scaled, so the first member can initialize ' +
+    'the group, and the others join one at a time. There is no such order when members fail, ' +
+    'or when the set is deleted.',
 } as const satisfies Experiment;
 
 const oneByOne = {
@@ -244,13 +247,21 @@ const allAtOnce = {
   answer: 2,
   claims: {
     stuck: 'Only peers-0 was created: it waited for peers-2, and peers-2 waited for it.',
-    parallel:
-      'After the set was recreated with podManagementPolicy: Parallel, all three became ready.',
   },
   mistake: { kind: 'habit', text: 'expecting all members to start at once' },
-  moral:
-    'A member that is not ready blocks all higher ordinals. If members need ' +
-    'each other to become ready, start them in parallel.',
+  moral: 'A member that is not ready blocks all higher ordinals.',
+} as const satisfies Experiment;
+
+const inParallel = {
+  id: 'in-parallel',
+  words: [],
+  intro: 'We create the set peers anew, with one more line: podManagementPolicy: Parallel.',
+  manifests: ['peers-parallel.yaml'],
+  question: 'How many of the three become ready now?',
+  choices: ['All three.', 'Only peers-2.', 'None.'],
+  answer: 0,
+  claims: { parallel: 'No member waited for the one before it, and all three became ready.' },
+  moral: 'If members need each other to become ready, start them in parallel.',
 } as const satisfies Experiment;
 
 const dataIsYours = {
@@ -304,7 +315,7 @@ const neverTwice = {
   moral:
     'Two pods that both act as db-1 could corrupt its data, so a set ' +
     'runs at most one pod for each ordinal. The other members lost ' +
-    'power with the node and were restarted.',
+    'power with the node, and restarted in no particular order.',
 } as const satisfies Experiment;
 
 const fixedFields = {
@@ -344,6 +355,7 @@ const claimsRemain = {
   },
   mistake: { kind: 'habit', text: 'expecting that deleting a set also deletes its data' },
   moral:
+    'The pods stop in no particular order, and the PVCs stay. ' +
     'This protects your data from accidental deletion. But unused volumes take up space, ' +
     'and a new set with the same name gets the old data unless you delete the PVCs.',
 } as const satisfies Experiment;
@@ -353,7 +365,7 @@ const OUTLINE = [
   { title: 'Persistent volumes', experiments: [claimsStay, deploymentForDatabase] },
   { title: 'Identity', experiments: [namesStay] },
   { title: 'One volume per pod', experiments: [volumeEach, volumeWaits] },
-  { title: 'Order', experiments: [inOrder, oneByOne, allAtOnce] },
+  { title: 'Order', experiments: [inOrder, oneByOne, allAtOnce, inParallel] },
   { title: 'Failures', experiments: [dataIsYours, neverTwice] },
   { title: 'Limits', experiments: [fixedFields, claimsRemain] },
 ] as const;

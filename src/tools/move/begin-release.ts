@@ -47,10 +47,11 @@ export async function beginRelease(
   options: BeginReleaseOptions,
 ): Promise<boolean> {
   const demand = newQuotaDemand();
+  const isResumed = options.begun !== undefined;
   const moves: CheckedMove[] = [];
   for (const { request: route, set } of sets) {
     const operations = options.operationsOf(route.name);
-    moves.push(await checkMove(route, set, { ...options, operations, demand }));
+    moves.push(await checkMove(route, set, { ...options, operations, demand, isResumed }));
   }
   await confirmConcerns(
     moves.flatMap(({ concerns }) => concerns),

@@ -1,10 +1,9 @@
 // Prepares a move by creating the set's dependencies and an empty set in the target cluster. Each
 // step is idempotent, and the record that marks the move as begun is written last.
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
-import { isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
+import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { runningOrdinalsOf } from '../../core/api/ordinal/members.ts';
 import {
   annotationOf,
   isOutdatedPlaceholder,
@@ -18,6 +17,7 @@ import {
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { type Warn } from '../../core/base/pure/warning.ts';
 import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
@@ -30,6 +30,7 @@ import { schedulingGatePatch } from './plan/placeholders.ts';
 import type { PreMoveState, MoveSettings } from './plan/pre-move-state.ts';
 import type { QuotaDemand } from './plan/quota.ts';
 import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
+import { keepsTargetSet } from './plan/target-start.ts';
 import { specHashesOf } from './plan/updates.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
@@ -41,7 +42,7 @@ export interface BeginMoveOptions extends MoveSettings {
   readonly operations: PodOperations;
   /** A unique ID of this command. */
   readonly mover: string;
-  readonly warn: (message: string) => void;
+  readonly warn: Warn;
   /** Asks the user. Undefined without a terminal. */
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
 }
@@ -157,12 +158,7 @@ export async function checkMove(
 /** Returns true if the target cluster had a set that must disappear first. */
 export async function removeOldSet({ route: { to, name }, survey }: CheckedMove): Promise<boolean> {
   const there = survey.target.set;
-  if (!there) return false;
-  // A manifest that was applied in the target cluster since the last move may have changed the
-  // template of the set there.
-  const isReapplied = runningOrdinalsOf(there).length > 0;
-  if (!isTerminating(there) && !isOutdatedPlaceholder(there, survey.source.set) && !isReapplied)
-    return false;
+  if (!there || keepsTargetSet(there, survey.source.set)) return false;
   // The old set is recreated, because many StatefulSet fields are immutable.
   const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
   await setClientOf(to, name)

@@ -1,8 +1,8 @@
 // Refuses a move that would lose a database, because only the data of PVCs is copied.
 import { isControlledBy } from '../../core/api/meta/object.ts';
+import { ordinalOf } from '../../core/api/ordinal/pod-identity.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
-import { ordinalOf } from '../../statefulset/controller/plan/identity.ts';
 import { actionsOn, type PodWithDataOutside } from '../stops/plan/finding-states.ts';
 import { hasFilesToLose, lossOnStop } from '../stops/plan/lost-data.ts';
 import { stopLossesOf } from '../stops/plan/stop-losses.ts';

@@ -71,7 +71,7 @@ export async function previewRelease(
   const isNew = begun.length === 0 && waiting.length > 0;
   if (isNew && waiting.length > 1) refuseWithoutConsent(release, waiting, given);
   const remarks = isNew ? await checkOtherWorkloads(release) : [];
-  const pace = begun.some(({ record }) => record.release) && { isAtOnce: true };
+  const pace = begun.some(({ record }) => record.release) && { isAtOnce: true, isResumed: true };
   const settings = { ...given, ...pace, isOfRelease: true, demand: newQuotaDemand() };
   const previews: Preview[] = [];
   for (const one of [...begun, ...waiting]) {

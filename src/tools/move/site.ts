@@ -17,6 +17,7 @@ import {
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { podNameOf } from '../../core/api/ordinal/members.ts';
 import { type MoveRecord } from '../../core/api/ordinal/move-record.ts';
+import { isMemberOf } from '../../core/api/ordinal/pod-identity.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   nodes,
@@ -149,11 +150,10 @@ export async function readSideView(
     Promise.all((stopped?.nodes ?? []).map(nodeOf)),
   ]);
   const all = found.filter((pod): pod is Pod => pod !== undefined);
-  const isOfSet = (pod: Pod) => nameOf(pod).replace(/-\d+$/, '') === nameOf(set);
   return {
     set,
     pods: all.filter((pod) => !isPlaceholder(pod)),
-    placeholders: all.filter((pod) => isPlaceholder(pod) && isOfSet(pod)),
+    placeholders: all.filter((pod) => isPlaceholder(pod) && isMemberOf(set, pod)),
     claims: claims.items,
     budgets: budgets?.items ?? [],
     nodes: known.filter((node): node is Node => node !== undefined),

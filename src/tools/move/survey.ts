@@ -13,7 +13,7 @@ import { overrideVariantsOf } from '../../core/workload/plan/pod-specs.ts';
 import { readSetObjects } from '../backup/objects/read-objects.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
 import { setObjects } from '../backup/objects/set-objects.ts';
-import { compareConfigs } from './compare-configs.ts';
+import { compareConfigs, readTargetConfigs } from './compare-configs.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
 import type { PreMoveState } from './plan/pre-move-state.ts';
 import { readLinkState } from './read-link.ts';
@@ -98,6 +98,7 @@ export async function surveyClusters(route: MoveEndpoints, set: AnySet): Promise
       pods,
       claims,
       classes,
+      configs: await readTargetConfigs(to, { source, there: sets?.items[0], all }),
     },
     canExport,
     link: canExport ? await readLinkState(from, to) : 'none',

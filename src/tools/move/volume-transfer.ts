@@ -13,6 +13,7 @@ import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import { monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { commandOf, quotedCommand, type Command } from '../../core/base/pure/command.ts';
+import { type Warn } from '../../core/base/pure/warning.ts';
 import { notEmptyText, reserveCommand } from '../../core/volume-guard/plan/judge-emptiness.ts';
 import {
   isProvisioned,
@@ -45,7 +46,7 @@ export interface VolumeTransferOptions {
   readonly operations: PodOperations;
   readonly clock: Clock;
   readonly storageClass?: string | undefined;
-  readonly warn: (message: string) => void;
+  readonly warn: Warn;
 }
 
 export interface CopyPassProgress {

@@ -3,6 +3,7 @@ import { humanDuration } from '../../core/api/meta/duration.ts';
 import { isAlreadyExists, isConflict, StatusError } from '../../core/api/meta/status-error.ts';
 import { sleep, monotonicMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { type Warn } from '../../core/base/pure/warning.ts';
 
 /** A short interval, because polling delays add to a member's downtime. */
 const POLL_MS = 20;
@@ -77,7 +78,7 @@ export class MovePoller {
   }
 
   /** Pauses and returns undefined if a server is unreachable, and after a write conflict. */
-  async persist<T>(work: () => Promise<T>, warn: (text: string) => void): Promise<T | undefined> {
+  async persist<T>(work: () => Promise<T>, warn: Warn): Promise<T | undefined> {
     this.signal.throwIfAborted();
     try {
       return await work();

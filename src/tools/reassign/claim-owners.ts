@@ -10,6 +10,7 @@ import { isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, statefulSets } from '../../core/api/resources.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { type Warn } from '../../core/base/pure/warning.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { findOwners } from '../owners/find-owners.ts';
@@ -28,7 +29,7 @@ export interface OwnerOptions {
   readonly client: Client;
   /** Suspend the owners of the old PVC, instead of refusing. */
   readonly suspend?: boolean | undefined;
-  readonly warn?: (message: string) => void;
+  readonly warn?: Warn;
 }
 
 const KINDS: readonly ResourceDefinition[] = [deployments, statefulSets, ordinalSets];
@@ -86,7 +87,8 @@ export async function suspendClaimOwners(
       ? 'is suspended now, and this command does not resume it'
       : 'stays suspended, also if this command fails';
   warn(
-    `${titles} ${state}. Once the volume is reassigned, do not resume it until ${change}. To resume it, run${resumeCommands(all).trimEnd()}`,
+    `${titles} ${state}. Once the volume is reassigned, do not resume it until ${change}`,
+    `To resume it, run${resumeCommands(all).trimEnd()}`,
   );
 }
 

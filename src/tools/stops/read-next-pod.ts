@@ -1,5 +1,5 @@
 // Reads what shows whether the pod that replaces a running one would work.
-import { requiredObjects } from '../../core/api/core/pod/required-objects.ts';
+import { requiredObjects, type RequiredObject } from '../../core/api/core/pod/required-objects.ts';
 import type {
   ConfigMap,
   PersistentVolume,
@@ -14,6 +14,7 @@ import {
   isNotFoundOrForbidden,
 } from '../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { ordinalOf } from '../../core/api/ordinal/pod-identity.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   configMaps,
@@ -30,7 +31,8 @@ import { poll } from '../../core/client/poll.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
 import { volumeOfClaim } from '../../core/volume-guard/guard.ts';
-import { nextPodOf } from '../../statefulset/controller/plan/next-pod.ts';
+import { observedSnapshot } from '../../statefulset/controller/plan/observed-set.ts';
+import { outlookOf } from '../../statefulset/controller/plan/outlook.ts';
 import { nodeObstacle } from './plan/next-pod.ts';
 import type { StopFacts } from './plan/stop-facts.ts';
 
@@ -70,17 +72,36 @@ export async function readNextPodFacts(
   const placement = running.member.template.spec?.nodeName
     ? undefined
     : await readPlacement(client, running).catch(unlessForbidden('Nodes or PersistentVolumes'));
+  const configs = await readConfigs(client, requiredObjects(next?.spec), {
+    namespace: namespaceOf(pod),
+    onError: (error, kind) => unlessForbidden(`${kind}s`)(error),
+  });
+  return { ...facts, ...placement, configs };
+}
+
+interface ConfigSource {
+  readonly namespace: string;
+  /** Throws, or else the object gets no entry. */
+  readonly onError: (error: unknown, kind: string) => undefined;
+}
+
+/** The Secrets and ConfigMaps by `KIND/NAME`. The missing ones are null. */
+export async function readConfigs(
+  client: Client,
+  required: readonly RequiredObject[],
+  { namespace, onError }: ConfigSource,
+): Promise<Map<string, ConfigMap | null>> {
   const configs = new Map<string, ConfigMap | null>();
-  for (const { kind, name } of requiredObjects(next?.spec)) {
+  for (const { kind, name } of required) {
     if (configs.has(`${kind}/${name}`)) continue;
     const resource: ResourceDefinition = kind === 'Secret' ? secrets : configMaps;
     const found = await client
       .resource(resource)
-      .get({ namespace: namespaceOf(pod), name })
-      .catch((error: unknown) => (isNotFound(error) ? null : unlessForbidden(`${kind}s`)(error)));
+      .get({ namespace, name })
+      .catch((error: unknown) => (isNotFound(error) ? null : onError(error, kind)));
     if (found !== undefined) configs.set(`${kind}/${name}`, found);
   }
-  return { ...facts, ...placement, configs };
+  return configs;
 }
 
 /** The set is read again, because its rollout may have advanced since the command began. */
@@ -106,7 +127,11 @@ async function readSuccession(client: Client, running: RunningMember): Promise<S
     claims,
     nowMs: systemClock.now(),
   };
-  return { ...observed, pod, set: live, next: nextPodOf(live, pod, observed) };
+  // The member's pod may have been replaced since it was read.
+  const others = observed.pods.filter((other) => nameOf(other) !== nameOf(pod));
+  const snapshot = observedSnapshot(live, { ...observed, pods: [...others, pod] });
+  const next = snapshot ? outlookOf(snapshot, ordinalOf(pod)).nextPod : pod;
+  return { ...observed, pod, set: live, next };
 }
 
 async function readPlacement(client: Client, { member: { pod }, claims }: RunningMember) {

@@ -1,7 +1,6 @@
 // What members answer, without an operator. The model and the real server must both say this.
 import { ordinalSets, secrets, services } from 'ordinalset';
 import { expect } from 'vitest';
-import type { Document } from '../../../operators/mongodb/bson.ts';
 import {
   hasOplogEntry,
   readReport,
@@ -11,7 +10,11 @@ import { mongodbs } from '../../../operators/mongodb/mongodb-kind.ts';
 import { hostOf } from '../../../operators/mongodb/names.ts';
 import { buildService, buildMongodbSet } from '../../../operators/mongodb/objects.ts';
 import { LATEST_VARIANT } from '../../../operators/mongodb/pod-template.ts';
-import { commandRunnerFor, type RunCommand } from '../../../operators/mongodb/session.ts';
+import {
+  commandRunnerFor,
+  type Document,
+  type RunCommand,
+} from '../../../operators/mongodb/session.ts';
 import { atMember, newNamespace, type World } from './world.ts';
 
 const KEY = 'aKeyOfTheMembers';

@@ -1,9 +1,9 @@
 // A member of the model as a client meets it: logins and commands in MongoDB's wire protocol.
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { Duplex, PassThrough } from 'node:stream';
-import { OpaqueBsonValue, type Document } from '../../../operators/mongodb/bson.ts';
+import { ObjectId, Timestamp } from 'bson';
 import type { ReplicaSetConfig as Config } from '../../../operators/mongodb/member-report.ts';
-import { encodeMessage, readMessages } from '../../../operators/mongodb/session.ts';
+import { encodeMessage, readMessages, type Document } from '../../../operators/mongodb/session.ts';
 import { refuse, type Mongod, type ReplicaSets } from './replica-set-model.ts';
 
 const ROLES = ['root', 'read', 'readWrite', 'dbAdmin'];
@@ -91,7 +91,7 @@ function setCommands(sets: ReplicaSets, server: Mongod): Commands {
     return {
       ...stored,
       setNumber: undefined,
-      settings: { replicaSetId: new OpaqueBsonValue(7, id) },
+      settings: { replicaSetId: new ObjectId(id) },
     };
   };
   return {
@@ -122,10 +122,10 @@ function setCommands(sets: ReplicaSets, server: Mongod): Commands {
 }
 
 /** The entry with a timestamp, or the last one. The timestamp's counter is its position. */
-function findInOplog(oplog: readonly number[], filter: { ts: OpaqueBsonValue } | undefined) {
-  const position = filter?.ts.bytes.readUInt32LE() ?? oplog.length;
+function findInOplog(oplog: readonly number[], filter: { ts: Timestamp } | undefined) {
+  const position = filter?.ts.i ?? oplog.length;
   const t = oplog[position - 1];
-  const ts = new OpaqueBsonValue(17, Buffer.from(Uint32Array.of(position, 1).buffer));
+  const ts = new Timestamp({ t: 1, i: position });
   return t === undefined ? [] : [{ t, ts }];
 }
 
@@ -164,7 +164,7 @@ function dataCommands(sets: ReplicaSets, server: Mongod): Commands {
     find({ find, filter }) {
       const { oplog = [], rows = [] } = server.disk.data ?? {};
       const firstBatch =
-        find === 'oplog.rs' ? findInOplog(oplog, filter as { ts: OpaqueBsonValue }) : rows;
+        find === 'oplog.rs' ? findInOplog(oplog, filter as { ts: Timestamp }) : rows;
       return { cursor: { firstBatch } };
     },
     getDefaultRWConcern: () => ({

@@ -1,7 +1,6 @@
 // A control plane without nodes, whose pods are members of the model: this file simulates their
 // node.
 import {
-  createController,
   createInformerFactory,
   defineCustomKind,
   field,
@@ -12,16 +11,17 @@ import {
   pods,
   secrets,
   silentLogger,
-  splitKey,
   systemClock,
   systemRandom,
   volumeSnapshots,
-  watchObjects,
   type Client,
   type Pod,
 } from 'ordinalset';
 import { startControlPlane } from 'ordinalset/testing';
 import { HEALTHY_READINESS_GATE, PORT } from '../../../operators/mongodb/names.ts';
+import { splitKey } from '../../../src/core/api/meta/object.ts';
+import { createController } from '../../../src/core/client/controller.ts';
+import { watchObjects } from '../../../src/core/client/watches.ts';
 import { connectToModel } from './model-wire.ts';
 import { ReplicaSets, type Disk, type Mongod } from './replica-set-model.ts';
 import type { World } from './world.ts';

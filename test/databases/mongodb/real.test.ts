@@ -7,7 +7,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { connectToPod, namespaces, nodes } from 'ordinalset';
 import {
   breakObject,
-  mend,
+  heal,
   startControlPlane,
   startOperator,
   type StartedOperator,
@@ -73,7 +73,7 @@ beforeAll(async () => {
     freeze: (namespace, pod, freeze) =>
       freeze
         ? breakObject(plane, `pod/${pod}`, { namespace, freeze })
-        : mend(plane, `pod/${pod}`, { namespace }),
+        : heal(plane, `pod/${pod}`, { namespace }),
   };
   operator = await startOperator(plane, mongodbOperator, { metricsAddress: '127.0.0.1:0' });
 });

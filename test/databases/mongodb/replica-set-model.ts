@@ -1,11 +1,11 @@
 // A model of MongoDB's replica sets: configurations with their refusals, elections and copying.
 // What real members do over seconds happens here a step before each command. answers.ts holds it
 // to the real server.
-import type { Document } from '../../../operators/mongodb/bson.ts';
 import type {
   ReplicaSetConfig as Config,
   MemberConfig as Member,
 } from '../../../operators/mongodb/member-report.ts';
+import type { Document } from '../../../operators/mongodb/session.ts';
 
 /** `setNumber` becomes the replicaSetId. */
 type Stored = Config & { readonly setNumber: number };

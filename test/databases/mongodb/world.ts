@@ -109,7 +109,7 @@ export class Database {
 
   /** Deletes what the `kubectl delete` command in a status message names. */
   async deleteAsAdvised(message: string): Promise<void> {
-    for (const [, kind, name = ''] of message.matchAll(/ (pvc|pod)\/(\S+)/g)) {
+    for (const [, kind, name = ''] of message.matchAll(/ (pvc|pod)\/([^\s`]+)/g)) {
       const resource = kind === 'pvc' ? persistentVolumeClaims : pods;
       await this.client
         .resource<KubernetesObject>(resource)

@@ -83,7 +83,7 @@ describeWithPods('stopping', () => {
       return terminal.following.output().includes('exiting without waiting');
     });
     await terminal.shows(
-      /default\/stubborn may keep running; run .* down --data-dir .* to stop them/,
+      /default\/stubborn may keep running\s+hint: to stop them, run\s+.* down --data-dir /,
     );
     expect(await terminal.ended()).toBe(130);
     expect(leftovers(data)).not.toEqual([]);

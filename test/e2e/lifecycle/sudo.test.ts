@@ -60,7 +60,7 @@ describeUnless(refusal, 'with sudo', () => {
       expect((await runCommand(['find', home, '-user', 'root'], {})).stdout).toBe('');
 
       const wipe = await ann(...ordinalWords, 'down', '--wipe');
-      expect(wipe.stderr).toMatch(/belongs to root \(use sudo .* down --wipe\)/);
+      expect(wipe.stderr).toMatch(/belongs to root \(use `sudo .* down --wipe`\)/);
       expect(await ann(...ordinalWords, 'down')).toMatchObject({ stdout: 'ordinal stopped\n' });
       expect(await sudo('status')).toMatchObject({ code: 3 });
       expect((await ann(...ordinalWords, 'ls')).stdout).toBe('no clusters found\n');

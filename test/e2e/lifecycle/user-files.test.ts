@@ -92,7 +92,7 @@ describeWithKubectl('a plain `ordinal up`', () => {
     const refused = await run('up', '--nodes', '2');
     expect(refused).toMatchObject({ code: 1, stdout: '' });
     expect(refused.stderr).toContain('with --nodes 0');
-    const [, down = ''] = /stop the cluster first: (.*)\) \[/.exec(refused.stderr) ?? [];
+    const [, down = ''] = /stop the cluster first: `(.*)`\) \[/.exec(refused.stderr) ?? [];
     expect(await runCommand(['sh', '-c', down], { env: environment() })).toMatchObject({
       stdout: 'ordinal stopped\n',
     });

@@ -129,7 +129,7 @@ describeWithPods('with pods', () => {
       '-p',
       damaged,
     );
-    await server.kubectl('delete', 'pods', '--all', '-n', 'ops');
+    await server.kubectl('delete', 'pods', '--all', '-n', 'ops', '--wait=false');
     await expect.poll(tryLatest, { timeout: 60_000 }).toContain('name a version of the image');
   });
 

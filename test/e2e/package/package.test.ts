@@ -95,9 +95,9 @@ test('it has the licence of each package in its bundles', () => {
 });
 
 const BROWSER = `
-import { defineResource, isConditionTrue, matchesSelector, parseQuantity, quantityToNumber } from 'ordinalset/api';
+import { defineResource, isConditionTrue, matchesSelector, keyOf } from 'ordinalset/api';
 const caches = defineResource({ group: 'example.com', version: 'v1', kind: 'Cache', plural: 'caches' });
-answer = [caches.resource, quantityToNumber(parseQuantity('1500m')), isConditionTrue([], 'Ready'),
+answer = [caches.resource, keyOf({ metadata: { namespace: 'a', name: 'b' } }), isConditionTrue([], 'Ready'),
   matchesSelector('app in (a,b)', { app: 'a' })];`;
 
 describe('ordinalset/api', () => {
@@ -111,7 +111,7 @@ describe('ordinalset/api', () => {
     // No more than JavaScript itself: neither require() nor process.
     const page = { answer: undefined };
     runInNewContext(outputFiles[0]?.text ?? '', page);
-    expect(page.answer).toEqual(['caches', 1.5, false, true]);
+    expect(page.answer).toEqual(['caches', 'a/b', false, true]);
   });
 
   test('has types that compile without the type definitions of Node.js', async () => {

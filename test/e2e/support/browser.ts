@@ -31,6 +31,8 @@ export class TestPage {
     page.on('request', (request) => {
       if (new URL(request.url()).origin !== new URL(link).origin) faults.push(request.url());
     });
+    // The page asks before a reload discards a manifest.
+    page.on('dialog', (dialog) => void dialog.accept());
     await page.goto(link);
     return opened;
   }
@@ -62,6 +64,26 @@ export class TestPage {
     await this.sees(command, dialog.locator('code'));
     await dialog.getByRole('button').last().click();
     await this.sees(/^$/, dialog);
+  }
+
+  /** The card of the newest backup or restore. */
+  get job(): Locator {
+    return this.page.locator('.job').first();
+  }
+
+  /** Waits for the result of that job, and dismisses it. */
+  async endsJob(result: RegExp): Promise<void> {
+    await this.button('Dismiss', this.job).waitFor({ timeout: 3 * PATIENCE.timeout });
+    await this.sees(result, this.job);
+    const name = (await this.job.getAttribute('aria-label')) ?? '';
+    await this.button('Dismiss', this.job).click();
+    await this.sees(/^$/, this.page.getByRole('region', { name, exact: true }));
+  }
+
+  /** Opens a manifest on the Plan page. */
+  async plan(text: string): Promise<void> {
+    const file = { name: 'manifest.yaml', mimeType: '', buffer: Buffer.from(text) };
+    await this.page.getByLabel('Open files').setInputFiles(file);
   }
 
   /** By axe-core, in both themes. */

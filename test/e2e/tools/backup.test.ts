@@ -342,7 +342,7 @@ describeWithPods('backups', () => {
   test('verifying one set of a whole backup deletes no backups', async () => {
     const whole = join(place, 'whole-for-keep');
     await succeed('backup', whole);
-    const refused = await run('restore', whole, 'sts/web', '--verify', '--keep=1');
+    const refused = await run('backup', 'verify', whole, 'sts/web', '--keep=1');
     expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('the whole backup') });
   });
 

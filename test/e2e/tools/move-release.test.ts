@@ -64,7 +64,7 @@ async function prepare(context: TestContext, helm: string) {
     return file;
   });
   const env = { ...servers[0]!.environment, KUBECONFIG: files.join(':') };
-  const programs = `helm() { command ${helm} "$@"; }; ordinal() { ${ordinalWords.join(' ')} "$@"; }`;
+  const programs = `helm() { command ${helm} "$@"; }; ordinal() { ${ordinalWords.join(' ')} "$@"; }; npx() { shift; ordinal "$@"; }`;
   const attempt = (script: string) =>
     runCommand(['bash', '-eo', 'pipefail', '-c', `${programs}\n${script}`], {
       cwd,
@@ -80,7 +80,7 @@ async function prepare(context: TestContext, helm: string) {
 }
 
 const commandsIn = (text: string) =>
-  (text.match(/^ +(kubectl|helm|\S*ordinal\S*|node) .*$/gm) ?? []).join('\n');
+  (text.match(/^ +(kubectl|helm|\S*ordinal\S*|node|npx) .*$/gm) ?? []).join('\n');
 
 describeWithPods('ordinal move release/NAME', () => {
   test.for(['helm', 'helm3'])(

@@ -77,8 +77,8 @@ describeWithPods('ordinal move', () => {
   });
   afterAll(() => Promise.all([old.dispose(), next.dispose()]));
 
-  test('--plan prints the steps, sizes and times, and changes nothing', async () => {
-    const { stdout, stderr } = await move('--plan');
+  test('--dry-run prints the steps, sizes and times, and changes nothing', async () => {
+    const { stdout, stderr } = await move('--dry-run');
     expect(stderr).toBe('');
     expect(stdout).toMatch(
       /Service\/nginx, ConfigMap\/settings, ServiceExport\/nginx, StatefulSet\/web\n/,

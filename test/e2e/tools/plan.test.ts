@@ -114,7 +114,7 @@ describe('after kubectl apply', skipFor(noKubectl), () => {
     const stdin =
       '{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, spec: {resources: {requests: {storage: 10GB}}}}';
     const { stdout } = await ordinal(['plan', '-f', '-'], { env, stdin });
-    expect(stdout).toContain('spec.resources.requests.storage must be a quantity');
+    expect(stdout).toContain('spec.resources.requests.storage: Invalid value: "10GB": must be');
   });
 
   test.each([

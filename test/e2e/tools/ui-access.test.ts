@@ -11,7 +11,12 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import WebSocket from 'ws';
 import { parse } from 'yaml';
 import { startBrowser, startPage, type StartedPage } from '../../../bench/support/open-page.mjs';
-import { roleBindings, statefulSets } from '../../../src/core/api/resources.ts';
+import {
+  namespaces,
+  roleBindings,
+  services,
+  statefulSets,
+} from '../../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
 import { noBrowser, PATIENCE, TestPage } from '../support/browser.ts';
 import { noKubectl } from '../support/kubectl.ts';
@@ -32,13 +37,13 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-function createSet(name: string) {
-  const labels = { app: name };
+function createSet(name: string, namespace = 'default') {
+  const labels = { app: name.slice(0, 20) };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'none' }] } };
   return plane.client.resource(statefulSets).create({
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
-    metadata: { name, namespace: 'default' },
+    metadata: { name, namespace },
     spec: { replicas: 0, selector: { matchLabels: labels }, template },
   });
 }
@@ -115,6 +120,7 @@ describe('the server', () => {
     expect(flags).toEqual([`Path=${path}`, 'HttpOnly', 'SameSite=Lax']);
     cookie = first;
     expect(await codeOf(ui.link)).toBe(401);
+    expect(await (await fetch(ui.link)).text()).toContain('stop Ordinal and start it again');
     expect(await codeOf(page, { cookie })).toBe(200);
   });
 
@@ -299,5 +305,65 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
       return await at.page.locator('.set b').allInnerTexts();
     };
     await expect.poll(lastRows, PATIENCE).toContain('z-299');
+  });
+
+  test('Back and a reload return to the same search, row and namespace', async () => {
+    await plane.client
+      .resource(namespaces)
+      .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'staging' } });
+    await createSet('z-250', 'staging');
+    const at = await TestPage.open(browser, (await started(kubeconfig)).link);
+    const { page } = at;
+    const [search, picker] = [page.getByLabel('Search'), page.getByLabel('Namespace')];
+    await picker.selectOption('default');
+    await search.fill('z-25');
+    await page.getByRole('link', { name: 'z-250' }).click();
+    await at.sees('z-250 default');
+    await picker.selectOption('staging');
+    await page.goBack();
+    await expect.poll(() => picker.inputValue(), PATIENCE).toBe('default');
+    await page.goBack();
+    await page.reload();
+    await at.sees('The search finds 10 workloads');
+    await search.fill('');
+    await at.sees('z-100');
+    await page.mouse.wheel(0, 6000);
+    await page.getByRole('link', { name: 'z-202' }).click();
+    await at.sees('z-202 default · StatefulSet · ');
+    await page.goBack();
+    await at.sees('z-203');
+    await page.reload();
+    await at.sees('z-203');
+    await page.keyboard.press('j');
+    await at.sees(/^z-203/, page.locator(':focus'));
+  });
+
+  test('an exact name wins the search, long names can be read, and headings count all rows', async () => {
+    const long = 'prometheus-kube-prometheus-stack-prometheus-primary';
+    await Promise.all([createSet('web-archive'), createSet(long)]);
+    const spec = { clusterIP: 'None', selector: { app: 'nobody' }, ports: [{ port: 80 }] };
+    const createService = (_: unknown, n: number) =>
+      plane.client.resource(services).create({
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata: { name: `s-${n}`, namespace: 'default' },
+        spec,
+      });
+    await Promise.all(Array.from({ length: 205 }, createService));
+    const at = await TestPage.open(browser, (await started(kubeconfig)).link);
+    const name = at.page.getByText(long);
+    for (const width of [380, 1280]) {
+      await at.page.setViewportSize({ width, height: 900 });
+      expect(
+        await name.evaluate(
+          (b) => b.scrollWidth <= b.clientWidth && b.scrollHeight <= b.clientHeight + 2,
+        ),
+      ).toBe(true);
+    }
+    await at.page.getByLabel('Search').fill('web-archive');
+    await at.page.keyboard.press('Enter');
+    await at.sees(/^web-archive default/, at.page.getByRole('heading', { level: 1 }));
+    await at.go('services');
+    await at.sees(/^205 Services need attention the first 200 .* s-1 .* s-2 .* s-10 /);
   });
 });

@@ -46,5 +46,6 @@ describeUnless(noBrowser, 'ordinal learn', () => {
     await at.sees('You guessed 1 of 2 right.');
     expect(at.faults).toEqual([]);
     expect([await ui.stop(), existsSync(folder)]).toEqual([0, false]);
+    expect(ui.errorOutput()).toMatch(/has been deleted\. .*learn --step 4\n$/s);
   });
 });

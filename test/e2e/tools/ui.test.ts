@@ -151,7 +151,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees(/^1 waiting sick-1 waits for sick-0/, at.mailbox('sick-1'));
     expect(await at.page.locator('.arrows path').getAttribute('d')).toMatch(/^M/);
     await at.sees(
-      /no such database.* For \d+ (s|min).*kubectl --context ordinal /,
+      /no such database.* For \d+[sm].*kubectl --context ordinal /,
       at.page.locator('.verdict'),
     );
     await at.page.getByRole('link', { name: 'Logs' }).click();
@@ -233,7 +233,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
       frames.push((await film.innerText()).replaceAll(/\s+/g, ' '));
     }
     expect(frames.join()).toMatch(/db-1 ready #2 db-0 ready #1.*db-1 ready #1 db-0 ready #1/);
-    await at.act(at.button('Undo'), /rollout undo statefulset\/db -n default --to-revision=1$/);
+    await at.act(at.button('Undo'), /rollout undo statefulset\/db -n default --to-revision=1 /);
     await at.sees(/ready db-0 role copy revision #3/, at.mailbox('db-0'));
     await settled();
   });
@@ -269,7 +269,6 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.act(at.button('Delete', list), /delete volumesnapshot\S*\/one /, { confirm: 'one' });
     await at.sees(/^$/, list);
     await at.go(back);
-    await at.mailbox('db-0').getByRole('button').click();
   });
 
   test("the dashboard replaces a member's volumes with empty ones, and partitions and heals its node", async () => {
@@ -312,7 +311,10 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
       await at.act(at.button('Restart'), /rollout restart deployment\/api|patch ordinalset\/kv/);
       expect(await restarted()).toContain('restartedAt');
       await server.untilField(object, '{.status.observedGeneration}', { is: '2' });
-      await at.act(at.button('Undo'), /rollout undo deployment\/api|patch ordinalset\/kv/);
+      await at.act(
+        at.button('Undo'),
+        /rollout undo (deployment\/api|ordinalset\/kv) .*--to-revision=1/,
+      );
       expect(await restarted()).toBe('');
     }
     await server.kubectl('delete', 'ordinalset/kv', 'pvc/data-kv-0');
@@ -322,10 +324,13 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
 
   test('the dashboard backs up a set, and restores it as a copy with its data', async () => {
     await at.act(at.button('Back up'), / backup backups\/ statefulset\/db -n default/);
+    await at.endsJob(/has succeeded/);
+    await at.page.getByRole('link', { name: 'Restore' }).click();
     await at.act(
       at.button('Restore as a copy'),
-      / restore backups\/ statefulset\/db .*--new-name db-copy/,
+      / restore \S+backups\/\S+ statefulset\/db .*--new-name db-copy/,
     );
+    await at.endsJob(/has succeeded Open db-copy/);
     await server.kubectl('rollout', 'status', 'sts/db-copy');
     expect(await server.kubectl('exec', 'db-copy-1', '--', 'cat', '/data/note')).toBe('kept\n');
   });
@@ -340,7 +345,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.isAccessible();
     await at.go('volumes');
     await at.sees(
-      /1 volume unused, 64 Mi .* data-db-1 default retained from db-1, which was scaled down/,
+      /1 volume unused, 64 Mi .* data-db-1 default No pod, .* A removed member of statefulset\/db had it/,
     );
     await at.isAccessible();
     await at.act(at.button('Delete'), /delete persistentvolumeclaim\/data-db-1/, {
@@ -388,6 +393,30 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     expect(await other.text()).toBe('cookie: undefined');
     await at.button('Stop').click();
     await at.sees(/^$/, at.page.locator('.banner'));
+  });
+
+  test('a headless Service is forwarded to its target port, and a failed forwarding says why', async () => {
+    const spec = {
+      clusterIP: 'None',
+      selector: { app: 'api' },
+      ports: [{ port: 80, targetPort: 8080 }],
+    };
+    await server.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'headless' }, spec });
+    await at.page.getByLabel('Search', { exact: true }).fill('headless');
+    await at.sees('1 in total');
+    const ask = async (port: string) => {
+      await at.act(at.button('Forward a port'), /port-forward pod\/api-/, { Port: port });
+      const link = await at.page.getByRole('link', { name: /^http:/ }).getAttribute('href');
+      return await fetch(link ?? '').then(
+        (response) => response.text(),
+        () => 'no answer',
+      );
+    };
+    expect(await ask('80')).toBe('cookie: undefined');
+    await at.button('Stop').click();
+    expect(await ask('81')).toBe('no answer');
+    await at.sees(/port 81 .*refused/i, at.page.locator('.banner'));
+    await at.button(/Stop|Dismiss/).click();
   });
 
   test('nodes and CronJobs are listed, and a namespace can be chosen', async () => {

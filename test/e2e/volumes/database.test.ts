@@ -137,7 +137,7 @@ describeWithPods('a database on its volume', () => {
     expect(restored).toEqual(await sql('live', rows));
     await until('the load continues', async () => (await count('live')) > saved);
 
-    await server.kubectl('delete', 'pod', '--all', '--grace-period=0', '--force');
+    await server.kubectl('delete', 'pod', '--all', '--grace-period=0', '--force', '--wait=false');
     await load;
   });
 });

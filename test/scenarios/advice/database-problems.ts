@@ -69,7 +69,7 @@ export const passwordWithNewline: Scenario = {
     ]);
     expect(text).not.toContain('"echo"');
     await shop.says(/^InvalidPassword/, 'Stalled');
-    await paste(stage, [/: (kubectl .*)/.exec(text)?.[1] ?? 'false']);
+    await paste(stage, [/: `(kubectl .*)`/.exec(text)?.[1] ?? 'false']);
     await shop.ready();
     await shop.at(primary, (run) => shop.insert(run, 2), ['from "echo" $1', 'admin', 'admin']);
     expect(await shop.rows()).toEqual([1, 2]);

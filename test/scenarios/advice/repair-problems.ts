@@ -1,52 +1,9 @@
 // Real databases that stay down after damage, until the user does what `why` takes from their logs.
 import { expect } from 'vitest';
 import type { Stage } from '../scenario.ts';
-import { headlessService, sized, withMemory } from '../test-set.ts';
-import { probing, STS, type Problem } from './situation.ts';
-
-function server(image: string, script: string, probe: string) {
-  const container = {
-    image,
-    command: ['sh', '-c', script],
-    ...withMemory('512Mi'),
-    ...probing(probe),
-  };
-  return { ...STS, container, claims: { data: sized('512Mi') } };
-}
-
-async function startMembers({ db, namespace }: Stage, options: object, replicas: number) {
-  const { spec, ...service } = headlessService('db');
-  await namespace.apply([{ ...service, spec: { ...spec, publishNotReadyAddresses: true } }]);
-  await db.apply({ ...options, spec: { replicas, updateStrategy: { type: 'OnDelete' } } });
-  await db.running(Array.from({ length: replicas }, (_, ordinal) => ordinal));
-}
-
-/** Replaces a member's pod with one that runs another script. */
-async function restartWith({ db, namespace }: Stage, options: object, ordinal = 0) {
-  await db.apply(options);
-  await namespace.deletePod(db.podName(ordinal));
-  await namespace.until(
-    'the member is ready',
-    () => db.pod(ordinal)?.status?.containerStatuses?.[0]?.ready,
-  );
-}
-
-/** The pod with those logs is replaced by the repair. */
-const CRASH = {
-  reasons: ['ContainerCrashes'],
-  declines: /See the logs/,
-  ownsServices: true,
-} as const;
-
-const NOBODY = { runAsUser: 65_534, runAsGroup: 65_534, fsGroup: 65_534 };
-const postgres = (first = '') =>
-  server(
-    'postgres:17',
-    `${first} [ -e /data/pg ] || initdb -D /data/pg --no-sync -U postgres -A trust; exec postgres -D /data/pg -k /tmp`,
-    'pg_isready -h 127.0.0.1 -U postgres',
-  );
-const sql = ({ db }: Stage, text: string) =>
-  db.shell(0, `psql -h 127.0.0.1 -U postgres -Atc '${text}'`);
+import { sized } from '../test-set.ts';
+import { CRASH, NOBODY, postgres, restartWith, server, sql, startMembers } from './real-servers.ts';
+import type { Problem } from './situation.ts';
 
 const postgresMode: Problem = {
   name: 'postgres-mode',

@@ -4,7 +4,7 @@ import { pods } from 'ordinalset';
 import { expect } from 'vitest';
 import { nameOf } from '../../../src/core/api/meta/object.ts';
 import { reportedStall } from '../../../src/core/api/ordinal/accepted-spec.ts';
-import { hasLeft } from '../../../src/statefulset/controller/plan/membership/hooks.ts';
+import { hasLeft } from '../../../src/core/api/ordinal/hook-marks.ts';
 import { ON_POOL } from '../profiles.ts';
 import type { Scenario, Stage } from '../scenario.ts';
 import type { TestNamespace } from '../test-namespace.ts';

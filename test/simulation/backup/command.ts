@@ -10,6 +10,7 @@ import { isResourcePath } from '../../../src/cluster/apiserver/request-info.ts';
 import type { Json } from '../../../src/core/api/meta/object.ts';
 import { pods } from '../../../src/core/api/resources.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
+import { type Warning, warningLine } from '../../../src/core/base/pure/warning.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import { StreamFailure } from '../../../src/core/client/exec-stream.ts';
 import type { ExecCommand, ExecOutcome } from '../../../src/core/client/exec.ts';
@@ -88,7 +89,7 @@ export class Command {
   }
 
   get work() {
-    const warn = (message: string) => void this.warnings.push(message);
+    const warn = (...warning: Warning) => void this.warnings.push(warningLine(...warning));
     return { signal: this.#interruption.signal, warn };
   }
 

@@ -3,6 +3,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
+import { type Warning, warningLine } from '../../../src/core/base/pure/warning.ts';
 import { operationContextOf } from '../../../src/core/volume-copy/operation-context.ts';
 import { sha256 } from '../../../src/tools/backup/format/backup-format.ts';
 import { abortRestores } from '../../../src/tools/backup/restore/abort-restore.ts';
@@ -151,7 +152,7 @@ describe.skipIf(!hasGnuTar)('a copy', () => {
       const options = {
         from: app.location,
         newNamespace: 'staging',
-        warn: (text: string) => void warnings.push(text),
+        warn: (...warning: Warning) => void warnings.push(warningLine(...warning)),
       };
       await app.run(
         ({ cluster, work }) => restore(cluster, { ...work, ...options }),

@@ -6,9 +6,9 @@ import type { Secret } from '../../../src/core/api/generated/types.ts';
 import { controllerReference, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { statusError } from '../../../src/core/api/meta/status-error.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
+import type { RestoreResult } from '../../../src/tools/backup/restore/creation/restore-result.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
 import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
-import type { RestoreResult } from '../../../src/tools/backup/restore/restore-result.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
 import {

@@ -9,7 +9,7 @@ import {
   finishOrUndoInstructions,
 } from '../../../src/tools/backup/plan/unfinished-restore.ts';
 import { originalsOf } from '../../../src/tools/backup/restore/plan/copy-record.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import {
   CLAIM,

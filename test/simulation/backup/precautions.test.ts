@@ -11,9 +11,9 @@ import {
   fitToTarget,
   openSource,
   type PreparedRestore,
-} from '../../../src/tools/backup/restore/prepare-restore.ts';
+} from '../../../src/tools/backup/restore/prepare/prepare-restore.ts';
 import { readFacts } from '../../../src/tools/backup/restore/read-facts.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
 import { at } from '../../support/source-files.ts';
 import { Place } from './place.ts';
 import {

@@ -10,7 +10,7 @@ import {
   finishOrUndoInstructions,
 } from '../../../src/tools/backup/plan/unfinished-restore.ts';
 import { listBackups } from '../../../src/tools/backup/read/read-backup.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
 import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { selectForAgeCheck } from '../../../src/tools/backup/retention/select-listed.ts';

@@ -9,7 +9,7 @@ import type { BackupOutput } from '../../../src/tools/backup/create/writing/part
 import { planInPlace } from '../../../src/tools/backup/restore/in-place/in-place-plan.ts';
 import { previousData } from '../../../src/tools/backup/restore/in-place/previous-data.ts';
 import { replaceData } from '../../../src/tools/backup/restore/in-place/replace-data.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
 import { planRestore } from '../../../src/tools/backup/restore/restore.ts';
 import { reassignVolume } from '../../../src/tools/reassign/reassign-volume.ts';
 import { pluralOf } from './site.ts';

@@ -9,7 +9,7 @@ import { statusError } from '../../../src/core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import type { BackupOptions } from '../../../src/tools/backup/create/backup-options.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
-import type { RestoreOptions } from '../../../src/tools/backup/restore/restore-options.ts';
+import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import type { Command, CommandOptions } from './command.ts';
 import type { Address, Site } from './site.ts';

@@ -119,7 +119,7 @@ test('OS-700: a context without a link, and an unrelated set with the same name,
   await start();
   await sites.apply('a', { ...SPEC, clusters: [...CLUSTERS, { context: 'd' }] });
   const message = () => sites.at('a').set?.status?.conditions?.[0]?.message;
-  await until(message, 'spec.clusters[2].context: there is no link to "d": see ordinal link');
+  await until(message, 'spec.clusters[2].context: there is no link to "d": see `ordinal link`');
   await sites.apply('b', { replicas: 1 });
   await sites.edit('a', () => ({ clusters: CLUSTERS }));
   await until(

@@ -9,9 +9,9 @@ import {
   pods,
   persistentVolumeClaims,
 } from '../../../src/core/api/resources.ts';
+import { cannotRun } from '../../../src/core/workload/plan/pod-health.ts';
 import { pendingLeaves } from '../../../src/statefulset/controller/plan/membership/restart-to-leave.ts';
 import { withSetDefaults } from '../../../src/statefulset/controller/plan/observed-set.ts';
-import { cannotRun } from '../../../src/statefulset/controller/plan/rollout/pod-health.ts';
 import { DEFAULT_OPTIONS } from '../../../src/statefulset/controller/plan/testing/set-builder.ts';
 import type { Command } from '../../../src/tools/explain/plan/command.ts';
 import { buildFacts } from '../../../src/tools/explain/plan/facts.fixture.ts';

@@ -1,4 +1,5 @@
 // `kubectl get pods`.
+import { podStatusColumns, type PodStatusColumns } from '../../../core/api/core/pod/pod-reason.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import {
@@ -10,7 +11,6 @@ import {
   wide,
   type KindTable,
 } from './column.ts';
-import { podStatusColumns, type PodStatusColumns } from './pod-reason.ts';
 
 const RESTARTS_TEXT =
   'The number of times the containers in this pod have been restarted and when the last ' +

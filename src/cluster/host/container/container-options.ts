@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import { differingOptions, optionArguments } from '../lifecycle/running-server.ts';
 import type { UpOptions } from '../lifecycle/up-options.ts';
 import type { ContainerRecord } from './container-record.ts';
@@ -99,6 +99,6 @@ export function assertContainerHasOptions(
   ];
   if (others.length === 0) return;
   const message = `the cluster is already running (in ${record.engine}) with ${others.join(', ')}`;
-  const action = `omit these options, or stop the cluster first: ${ordinalCommand('down', ...place)}`;
+  const action = `omit these options, or stop the cluster first: ${quotedOrdinal('down', ...place)}`;
   throw new OrdinalError('ORD_RUNNING', message, { action });
 }

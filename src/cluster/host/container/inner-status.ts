@@ -12,6 +12,8 @@ export interface ClusterObjectCounts {
   readonly pods: number;
   /** Whether volumes are limited to the size of their PVCs. */
   readonly volumeSizes: boolean;
+  /** The disk under the data directory is full. */
+  readonly isDiskFull?: true;
   readonly broken: readonly string[];
   readonly links?: readonly ListedLink[];
 }

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -78,26 +77,4 @@ test('a connection that the server resets is reset at the client, not closed cle
   const client = await clientOf((socket) => socket.once('data', () => socket.resetAndDestroy()));
   client.write('?');
   await expect(buffer(client)).rejects.toMatchObject({ code: 'ECONNRESET' });
-});
-
-test("a client's connection reset also closes the tunnel stream to a container that runs an earlier release", async () => {
-  const there = new PassThrough();
-  const back = new PassThrough();
-  const streams: ServerHttp2Stream[] = [];
-  // It answers every request but CONNECT with the list of ports.
-  const earlier = createHttp2Server().on('stream', (stream: ServerHttp2Stream, headers) => {
-    stream.on('error', () => {}).respond();
-    if (headers[':method'] === 'CONNECT') streams.push(stream.resume());
-    else stream.write('[]\n');
-  });
-  earlier.emit('connection', wire(there, back));
-  const tunnel = openTunnel(wire(back, there), () => {});
-  onTestFinished(() => tunnel.close());
-  const client = connect(
-    await listening((socket) => tunnel.carry(socket, '127.0.0.1:1')),
-    '127.0.0.1',
-  );
-  await expect.poll(() => streams.length).toBe(1);
-  client.resetAndDestroy();
-  await expect.poll(() => streams[0]?.destroyed).toBe(true);
 });

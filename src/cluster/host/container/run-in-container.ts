@@ -4,7 +4,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../../../core/shell/printed-commands.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { assertNoFileName, saveFromEngine } from '../image/engine-image.ts';
 import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
@@ -34,7 +34,7 @@ async function runningContainer(dataDir: string): Promise<Running | undefined> {
   const { engine, isRunning } = await inspectContainer(record);
   if (isRunning) return { engine, record };
   throw new OrdinalError('ORD_NOT_RUNNING', 'the container of this cluster is not running', {
-    action: `start it: ${ordinalCommand('up', '--detach', ...clusterLocationArguments(directory.root))}`,
+    action: `start it: ${quotedOrdinal('up', '--detach', ...clusterLocationArguments(directory.root))}`,
   });
 }
 

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { replaceCommands } from '../../../core/base/pure/command.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
@@ -65,7 +66,9 @@ export async function stopPods(
   const child = spawnEngineCommand(engine, down, ['ignore', 'ignore', 'pipe']);
   const hurry = ordinalCommand('down', '--now', ...clusterLocationArguments(directory.root));
   const say = (line: string) => {
-    process.stderr.write(`${line.replace(/ordinal down --now.*/, () => hurry)}\n`);
+    process.stderr.write(
+      `${replaceCommands(line, ({ args }) => (args.includes('--now') ? hurry : undefined))}\n`,
+    );
   };
   if (child.stderr) createInterface({ input: child.stderr }).on('line', say);
   await exitCodeOf(child);

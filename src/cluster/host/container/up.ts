@@ -8,7 +8,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import { untilSignal } from '../../../core/base/until-stopped.ts';
 import {
-  ordinalCommand,
+  quotedOrdinal,
   ENTRY_SCRIPT_PATH,
   PACKAGE_ROOT,
 } from '../../../core/shell/printed-commands.ts';
@@ -97,7 +97,7 @@ async function chooseEngine(asked: ContainerOptions): Promise<ContainerEngine> {
 const ofTheMachine = (directory: DataDirectory) => otherPlace(directory, 'without a container');
 
 function otherPlace({ root }: DataDirectory, where: string): OrdinalError {
-  const wipe = ordinalCommand('down', '--wipe', ...clusterLocationArguments(root));
+  const wipe = quotedOrdinal('down', '--wipe', ...clusterLocationArguments(root));
   return new OrdinalError('ORD_OTHER_PLACE', `${root} belongs to a cluster that runs ${where}`, {
     action: `choose another --name, or delete that cluster and its data: ${wipe}`,
   });
@@ -144,7 +144,7 @@ async function ensureContainer(start: Start) {
  */
 async function assertVolume({ engine, directory }: Start, { name }: ContainerRecord) {
   if ((await tryEngineCommand(engine, ['volume', 'inspect', name])).isDone) return;
-  const wipe = ordinalCommand('down', '--wipe', ...clusterLocationArguments(directory.root));
+  const wipe = quotedOrdinal('down', '--wipe', ...clusterLocationArguments(directory.root));
   throw new OrdinalError(
     'ORD_NO_VOLUME',
     `${engine.command} does not have the volume ${name}, which holds the data of this cluster`,
@@ -218,9 +218,10 @@ async function connect(
   applyAtLoginOption(directory, options.atLogin);
   rememberDataDirectory(directory.root);
   if (runtime === 'process' && options.runtime !== 'process') {
-    const logs = ordinalCommand('logs', ...clusterLocationArguments(directory.root));
+    const logs = quotedOrdinal('logs', ...clusterLocationArguments(directory.root));
     printMessage(
-      `ordinal: pods run as plain processes, without images; for the reason, run: ${logs}`,
+      `ordinal: pods run as plain processes, without images`,
+      `for the reason, run: ${logs}`,
     );
   }
   const where = { engine: engine.command, container: record.name };
@@ -251,7 +252,8 @@ async function ensureCarrier(directory: DataDirectory): Promise<void> {
     await sleep(systemClock, POLL_MS);
   }
   printMessage(
-    'ordinal: node ports are not forwarded to this machine; run `ordinal up` again to retry',
+    'ordinal: node ports are not forwarded to this machine',
+    'run `ordinal up` again to retry',
   );
 }
 

@@ -167,14 +167,14 @@ test.each([
   ['UTF-16 of Windows', Buffer.from(`\uFEFF${PROD.replaceAll('\n', '\r\n')}`, 'utf16le')],
   ['UTF-16, big end first', Buffer.from(`\uFEFF${PROD}`, 'utf16le').swap16()],
   ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${PROD}`)],
-])('a kubeconfig in the encoding "%s" keeps that encoding', async (_name, bytes) => {
+])('a kubeconfig in the encoding "%s" keeps its text, in UTF-8', async (name, bytes) => {
   writeFileSync(file, bytes);
   await add();
-  const added = readFileSync(file);
-  expect(added.subarray(0, 2)).toEqual(bytes.subarray(0, 2));
-  expect(added.length).toBeGreaterThan(bytes.length);
+  expect(readFileSync(file, 'utf8')).toContain('name: ordinal');
   await remove();
-  expect(readFileSync(file)).toEqual(bytes);
+  expect(readFileSync(file, 'utf8')).toBe(
+    name.includes('Windows') ? PROD.replaceAll('\n', '\r\n') : PROD,
+  );
 });
 
 test.each([

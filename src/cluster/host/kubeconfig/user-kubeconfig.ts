@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
-import { readEncodedText, type EncodedText } from '../../../core/api/meta/text-encoding.ts';
+import { decodeText } from '../../../core/api/meta/text-encoding.ts';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import { k3dContextName } from '../../apiserver/identity/kubeconfig-file.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
@@ -76,17 +76,17 @@ export async function addContext(options: AddContextOptions): Promise<AddedConte
   const change = (bytes: Buffer | undefined): LockedFileChange => {
     remember(directory, { file, name, isNew: bytes === undefined });
     const decoded = decode(bytes, file);
-    if (decoded.text.trim() === '') {
+    if (decoded.trim() === '') {
       current ||= name;
-      return decoded.encode(current === name ? own : withoutCurrent(own));
+      return Buffer.from(current === name ? own : withoutCurrent(own));
     }
     const entry = entryIn(own, directory.kubeconfig);
-    const parsed = parseKubeconfig(decoded.text, file);
+    const parsed = parseKubeconfig(decoded, file);
     if (kubeconfigEntryOwner(parsed.config, entry) === 'foreign') throw nameTaken(file, name);
     const mayBeCurrent = current === '';
     const text = addEntries(parsed, entry, { mayBeCurrent, path: file });
     current ||= currentOf(parsed) || name;
-    return decoded.encode(text);
+    return Buffer.from(text);
   };
   if (makesFolder) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   await changeFileUnderLock(file, change);
@@ -118,7 +118,7 @@ export function assertKubeconfigAcceptsContext(file: string, name: string): void
       action: 'create it, or choose another path',
     });
   }
-  const { text } = decode(readFileIfExists(file), file);
+  const text = decode(readFileIfExists(file), file);
   if (text.trim() === '') return;
   const { config } = parseKubeconfig(text, file);
   const isForeign = kubeconfigEntryOwner(config, { name, cluster: {}, user: {} }) === 'foreign';
@@ -155,7 +155,7 @@ async function removeContext(directory: DataDirectory, placed: PlacedContext): P
   if (own === undefined || readFileIfExists(file) === undefined) return;
   const entry = { ...entryIn(own, directory.kubeconfig), name };
   await changeFileUnderLock(file, (bytes) => {
-    const { text, encode } = decode(bytes, file);
+    const text = decode(bytes, file);
     const left = [k3dContextName(name), name].reduce((rest, contextName) => {
       const parsed = parseKubeconfig(rest, file);
       const isOurs =
@@ -163,14 +163,14 @@ async function removeContext(directory: DataDirectory, placed: PlacedContext): P
       return isOurs ? removeEntry(parsed, contextName, { path: file }) : rest;
     }, text);
     if (left === text) return undefined;
-    return isNew && isBlank(parseKubeconfig(left, file).config) ? 'remove' : encode(left);
+    return isNew && isBlank(parseKubeconfig(left, file).config) ? 'remove' : Buffer.from(left);
   });
 }
 
-function decode(bytes: Buffer | undefined, path: string): EncodedText {
+function decode(bytes: Buffer | undefined, path: string): string {
   try {
-    const decoded = readEncodedText(bytes ?? Buffer.alloc(0));
-    if (!decoded.text.includes('\0')) return decoded;
+    const decoded = decodeText(bytes ?? Buffer.alloc(0));
+    if (!decoded.includes('\0')) return decoded;
   } catch {
     // An invalid encoding is reported below, with the same error as a binary file.
   }
@@ -203,7 +203,7 @@ function currentOf({ config }: ParsedKubeconfig): string {
 /** An unreadable file has no current context, as in kubectl. */
 function currentIn(path: string): string {
   try {
-    return currentOf(parseKubeconfig(decode(readFileIfExists(path), path).text, path));
+    return currentOf(parseKubeconfig(decode(readFileIfExists(path), path), path));
   } catch (error) {
     if (error instanceof OrdinalError || systemErrorCode(error) !== undefined) return '';
     throw error;

@@ -13,7 +13,7 @@ import {
 import { dirname, join } from 'node:path';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
-import { ordinalCommand, ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal, ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
 import { isOwnedBySudoCaller, rootHomeDirectory } from '../directory/sudo-caller.ts';
@@ -31,7 +31,7 @@ export function assertStartsAtLogin(): void {
   }
   if (process.platform === 'win32') {
     throw new OrdinalError('ORD_AT_LOGIN', 'starting at login is not supported on Windows', {
-      action: `let the Task Scheduler run ${ordinalCommand('up', '--detach')}`,
+      action: `let the Task Scheduler run ${quotedOrdinal('up', '--detach')}`,
     });
   }
   const isMac = process.platform === 'darwin';
@@ -40,7 +40,7 @@ export function assertStartsAtLogin(): void {
     'ORD_AT_LOGIN',
     'starting at login requires systemd, which this machine does not have',
     {
-      action: `let the service manager of this machine run ${ordinalCommand('up', '--detach')}`,
+      action: `let the service manager of this machine run ${quotedOrdinal('up', '--detach')}`,
     },
   );
 }

@@ -4,7 +4,7 @@ import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { ordinalCommand, shell } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal, shell } from '../../../core/shell/printed-commands.ts';
 import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { commandRunner } from '../../node/runtime/command-runner.ts';
@@ -147,7 +147,8 @@ async function stopServer(
   const place = clusterLocationArguments(directory.root);
   process.once('SIGINT', () => {
     printMessage(
-      `ordinal: the cluster continues to stop in the background; see ${ordinalCommand('status', ...place)}`,
+      `ordinal: the cluster continues to stop in the background`,
+      `see ${quotedOrdinal('status', ...place)}`,
     );
     process.exit(130);
   });
@@ -158,9 +159,9 @@ async function stopServer(
     if (pods.length > 0) {
       const leftMs = Math.max(...pods.map(({ untilMs }) => untilMs)) - systemClock.now();
       deadlineMs = Math.max(deadlineMs, monotonicMs(systemClock) + leftMs + STOP_MS_MAX);
-      const hurry = ordinalCommand('down', '--now', ...place);
+      const hurry = quotedOrdinal('down', '--now', ...place);
       if (!isSaid)
-        printMessage(`ordinal: ${describeWaiting(pods)}; to kill them now, run: ${hurry}`);
+        printMessage(`ordinal: ${describeWaiting(pods)}`, `to kill them now, run: ${hurry}`);
       isSaid = true;
     }
     if (monotonicMs(systemClock) > deadlineMs) {

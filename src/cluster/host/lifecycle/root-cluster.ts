@@ -32,7 +32,7 @@ export function assertNotRootCluster(directory: DataDirectory, ...words: readonl
   const { ofRoot } = readServerRecord(directory)?.record ?? {};
   if (!ofRoot) return;
   throw new OrdinalError('ORD_OF_ROOT', 'the cluster belongs to root', {
-    action: `use ${sudoCommand(ofRoot, ...words)}`,
+    action: `use \`${sudoCommand(ofRoot, ...words)}\``,
   });
 }
 

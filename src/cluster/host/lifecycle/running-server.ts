@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { USUAL_POD_NETWORK } from '../../../core/api/core/node/pod-network.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import type { MachinePorts, ServerRecord } from '../directory/server-record.ts';
 import type { ReadyMessage } from './serve.ts';
 
@@ -131,7 +131,7 @@ export function assertSameOptions(
   const others = differingOptions(record, call);
   if (others.length === 0) return;
   const message = `the cluster is already running (pid ${record.process.pid}) with ${others.join(', ')}`;
-  const down = ordinalCommand('down', ...place);
+  const down = quotedOrdinal('down', ...place);
   throw new OrdinalError('ORD_RUNNING', message, {
     action: `omit these options, or stop the cluster first: ${down}`,
   });

@@ -1,8 +1,10 @@
 // Reports shutdown progress: the pods that the server waits for, their deadline, and the user's
 // options.
 import type { Logger } from '../../../core/base/logger.ts';
+import { warningLine, type Warn } from '../../../core/base/pure/warning.ts';
 import type { Stoppable } from '../../../core/base/until-stopped.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../../../core/shell/printed-commands.ts';
+import { printMessage } from '../../../core/shell/terminal-message.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
 import type { RunningServer } from './serve.ts';
@@ -41,9 +43,9 @@ export function withStopReport(
   { dataDir, logger }: StopReportOptions,
 ): Stoppable {
   const place = clusterLocationArguments(dataDirectory(dataDir).root);
-  const say = (text: string) => {
-    if (logger) logger.warn(text);
-    else process.stderr.write(`ordinal: ${text}\n`);
+  const say: Warn = (text, remedy) => {
+    if (logger) logger.warn(warningLine(text, remedy));
+    else printMessage(`ordinal: ${text}`, remedy);
   };
   let left: readonly WaitingPod[] = [];
   let isSaid = false;
@@ -54,7 +56,8 @@ export function withStopReport(
         if (isSaid || pods.length === 0) return;
         isSaid = true;
         say(
-          `${describeWaiting(pods)}; to kill them now, run: ${ordinalCommand('down', '--now', ...place)}`,
+          describeWaiting(pods),
+          `to kill them now, run: ${quotedOrdinal('down', '--now', ...place)}`,
         );
       };
       return server.stop({ hurry, onWaiting });
@@ -62,8 +65,8 @@ export function withStopReport(
     onAbandon() {
       const pods = left.length === 0 ? 'its pods' : listNames(left);
       say(
-        `exiting without waiting: ${pods} may keep running; run ` +
-          `${ordinalCommand('down', ...place)} to stop them`,
+        `exiting without waiting: ${pods} may keep running`,
+        `to stop them, run ${quotedOrdinal('down', ...place)}`,
       );
     },
   };

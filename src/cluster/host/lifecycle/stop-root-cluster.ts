@@ -41,7 +41,7 @@ async function endServer(
   const endMs = monotonicMs(systemClock) + graceMs + STOP_MS_MAX;
   while (isAlive(server)) {
     if (monotonicMs(systemClock) > endMs) {
-      const action = `kill it with sudo kill -9 ${server.pid}`;
+      const action = `kill it with \`sudo kill -9 ${server.pid}\``;
       throw new OrdinalError('ORD_STOP', `the server process ${server.pid} did not exit`, {
         action,
       });

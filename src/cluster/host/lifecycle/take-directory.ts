@@ -4,7 +4,7 @@ import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError, systemErrorCode, errorMessage } from '../../../core/base/errors.ts';
 import { crypto } from '../../../core/base/late-builtins.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../../../core/shell/printed-commands.ts';
 import { printMessage } from '../../../core/shell/terminal-message.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { acquireDirectory, type HeldDirectory } from '../directory/directory-owner.ts';
@@ -53,7 +53,7 @@ export async function takeDirectory(
     }
     await sleep(systemClock, POLL_MS);
   }
-  const force = ordinalCommand('up', '--take-over', ...clusterLocationArguments(directory.root));
+  const force = quotedOrdinal('up', '--take-over', ...clusterLocationArguments(directory.root));
   throw new OrdinalError('ORD_DATA_DIR_IN_USE', `${directory.root} is in use by another command`, {
     action: `wait for it to finish, or stop it: ${force}`,
   });

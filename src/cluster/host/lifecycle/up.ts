@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { untilStopped } from '../../../core/base/until-stopped.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../../../core/shell/printed-commands.ts';
 import { hostDns } from '../../node/host-files.ts';
 import {
   clusterAddressPlan,
@@ -166,7 +166,7 @@ function assertSameNetwork({ podNetwork, given }: UpOptions, directory: DataDire
   if (!given.has('podNetwork') || !clusterNamespaceHolder(directory.runtime)) return;
   const inUse = clusterAddressPlan(directory.runtime).podNetwork;
   if (inUse === podNetwork) return;
-  const down = ordinalCommand('down', ...clusterLocationArguments(directory.root));
+  const down = quotedOrdinal('down', ...clusterLocationArguments(directory.root));
   throw new OrdinalError(
     'ORD_RUNNING',
     `pods of the previous server are still running in the pod network ${inUse}`,

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import type { LogLevel } from '../../../core/base/console-logger.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../../../core/shell/printed-commands.ts';
 import { printMessage } from '../../../core/shell/terminal-message.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
@@ -40,16 +40,17 @@ export async function chooseRuntime(
   if (output === 'json') logger.warn('pods run as plain processes', { reason: why, remedy });
   else if (logLevel !== 'error' && logLevel !== 'silent') {
     const what = 'pods run as plain processes of this machine, without images';
-    printMessage(`ordinal: ${what}: ${why}\nto fix this: ${remedy}`);
+    printMessage(`ordinal: ${what}: ${why}`, `to fix this: ${remedy}`);
   }
   return { name: 'process' };
 }
 
 function explain(sandbox: SandboxAbilities, refusal: string) {
   const finding = mainFinding(readMachineFacts(sandbox));
+  const command = finding?.remedies[0];
   return {
     why: finding?.problem.replace(', so pods cannot be sandboxed', '') ?? refusal,
-    remedy: finding?.remedies[0] ?? `see ${ordinalCommand('doctor')}`,
+    remedy: command ? `\`${command}\`` : `see ${quotedOrdinal('doctor')}`,
   };
 }
 

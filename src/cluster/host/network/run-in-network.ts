@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { constants, hostname, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
+import { quotedOrdinal } from '../../../core/shell/printed-commands.ts';
 import { hostDns } from '../../node/host-files.ts';
 import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import { TOOL_PATH } from '../../node/runtime/command-runner.ts';
@@ -68,7 +68,7 @@ export async function runInClusterNetwork({
     return await runBesideProcesses({ runtime, namespace, argv });
   if (!enter) {
     throw new OrdinalError('ORD_NO_NETWORK', 'no running cluster has a pod network to join', {
-      action: `start one with ${ordinalCommand('up', '--detach', ...clusterLocationArguments(dataDir))}`,
+      action: `start one with ${quotedOrdinal('up', '--detach', ...clusterLocationArguments(dataDir))}`,
     });
   }
   const files = writeFiles(namespace);

@@ -1,7 +1,6 @@
 // Carries many connections over one, as HTTP/2 streams with their own flow control.
 import {
   connect,
-  constants,
   createServer,
   type ClientHttp2Session,
   type ClientHttp2Stream,
@@ -55,14 +54,10 @@ export function openStream(
   // resets many streams, and pods may abort any number of connections.
   registerAbort(stream, () => {
     if (session.closed || session.destroyed) return;
-    const asked = session.request({ ':path': BREAK, stream: stream.id }, { endStream: true });
-    // A container of an earlier release does not know this request and answers with data. The
-    // client then resets the stream itself.
-    asked
+    session
+      .request({ ':path': BREAK, stream: stream.id }, { endStream: true })
       .on('error', () => {})
-      .once('data', () => {
-        for (const other of [asked, stream]) other.close(constants.NGHTTP2_CANCEL);
-      });
+      .resume();
     stream.unpipe().resume();
   });
   return stream.on('error', () => {});

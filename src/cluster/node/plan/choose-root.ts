@@ -1,6 +1,5 @@
-// Chooses a container's root file system: its image, or the host's. For compatibility with
-// manifests of earlier releases, a container with a `command` can fall back to host programs. If
-// the host lacks the program, the container waits for its image.
+// Chooses a container's root file system: its image, or the host's. A container with a `command`
+// can fall back to host programs. If the host lacks the program, the container waits for its image.
 import { HOST_IMAGE } from '../../../core/api/core/pod/host-programs.ts';
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';

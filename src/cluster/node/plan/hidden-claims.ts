@@ -1,5 +1,6 @@
 // The parts of PVCs that a container does not see, because its image declares a VOLUME there.
 import { claimNameOf } from '../../../core/api/core/volume/claims-of-pod.ts';
+import { isNonRoot, lowerSubPath } from '../../../core/api/core/volume/lower-sub-path.ts';
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
 
 const partsOf = (path: string) => path.split('/').filter((part) => part !== '' && part !== '.');
@@ -20,10 +21,12 @@ export function hiddenClaimWarnings(
     const volume = pod.spec?.volumes?.find(({ name }) => name === nearest.name);
     const claim = volume && claimNameOf(pod, volume);
     if (claim === undefined) return [];
+    const subPath = lowerSubPath(nearest, path, isNonRoot(container, pod.spec ?? {}));
     return (
       `The image declares VOLUME ${path}, which hides that directory of PVC ${claim} ` +
       `(mounted at ${nearest.mountPath}). Files written there are lost when the container ` +
-      `restarts. Mount the PVC at ${path}, or keep the data in another directory.`
+      `restarts. Copy them out first. Then mount the PVC at ${path} with ${subPath}, ` +
+      'or keep the data in another directory.'
     );
   });
 }

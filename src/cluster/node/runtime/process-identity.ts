@@ -91,7 +91,7 @@ export function ownIdentity(): ProcessIdentity {
 
 export function needsLinuxError(): OrdinalError {
   return new OrdinalError('ORD_NEEDS_LINUX', 'pods and their images need Linux', {
-    action: 'start a cluster in a container engine first: ordinal up --detach',
+    action: 'start a cluster in a container engine first: `ordinal up --detach`',
   });
 }
 

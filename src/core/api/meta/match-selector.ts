@@ -1,7 +1,7 @@
-// Matches and formats label selectors, given as objects or as strings.
+// Matches label selectors, given as objects or as strings.
 import type { LabelSelector } from '../generated/types.ts';
 import type { Labels } from './label-requirement.ts';
-import { formatSelector, matches, parseLabelSelector, selectorFromObject } from './labels.ts';
+import { matches, parseLabelSelector, selectorFromObject } from './labels.ts';
 
 /**
  * True when the selector selects an object with these labels. As in Kubernetes an absent selector
@@ -14,9 +14,4 @@ export function matchesSelector(
   const parsed =
     typeof selector === 'string' ? parseLabelSelector(selector) : selectorFromObject(selector);
   return matches(parsed, labels);
-}
-
-/** As text, for lists and watches: `app=web,tier in (a,b)`. Throws for an invalid selector. */
-export function formatLabelSelector(selector: LabelSelector): string {
-  return formatSelector(selectorFromObject(selector));
 }

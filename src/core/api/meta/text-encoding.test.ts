@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { decodeText, readEncodedText } from './text-encoding.ts';
+import { decodeText } from './text-encoding.ts';
 
 const text = 'city: Köln 😀\n';
 const little = Buffer.from(`\ufeff${text}`, 'utf16le');
@@ -9,10 +9,8 @@ test.each([
   ['UTF-8 with a mark', Buffer.from(`\ufeff${text}`)],
   ['UTF-16, as PowerShell writes it', little],
   ['UTF-16 of the other order', Buffer.from(little).swap16()],
-])('a text (%s) is decoded, and encoded back to the same bytes', (_, bytes) => {
-  const read = readEncodedText(bytes);
-  expect(read.text).toBe(text);
-  expect(read.encode(text)).toEqual(bytes);
+])('a text (%s) is decoded', (_, bytes) => {
+  expect(decodeText(bytes)).toBe(text);
 });
 
 test('text in an unsupported encoding is refused with the line number', () => {

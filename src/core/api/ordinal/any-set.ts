@@ -107,3 +107,12 @@ export const ordinalSets = defineBuiltinResource<AnySet>(
 export function isSet(object: KubernetesObject): object is AnySet {
   return ['apps/StatefulSet', `${ORDINAL_GROUP}/OrdinalSet`].includes(groupKindOf(object));
 }
+
+/** The same default as for a Deployment. */
+const DEADLINE_SECONDS = 600;
+
+export const progressDeadlineSeconds = ({ spec }: AnySet) =>
+  spec?.progressDeadlineSeconds ?? DEADLINE_SECONDS;
+
+/** True with the policy OrderedReady, under which each pod waits for the previous one. */
+export const isOrdered = ({ spec }: AnySet) => spec?.podManagementPolicy !== 'Parallel';

@@ -57,3 +57,7 @@ export function formatOrdinals(ordinals: readonly number[]): string {
   }
   return ranges.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`)).join();
 }
+
+/** The ordinals in a field of the status, such as `0-2,4`. */
+export const listedOrdinals = (list: string | undefined) =>
+  new Set(ordinalsIn(parseOrdinals(list)));

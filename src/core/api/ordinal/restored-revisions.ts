@@ -1,6 +1,7 @@
 // The annotation with which a restore tells the controller which revision each member of an
 // OrdinalSet had (OS-334). Only the controller may write that to `status.rollout`.
 import type { AnySet, AnySetStatus } from './any-set.ts';
+import { listedOrdinals } from './ordinal-ranges.ts';
 
 /** Its value looks like `db-5f4b46c5cc=0-1 update=2`. */
 export const RESTORED_REVISIONS = 'apps.ordinal.dev/restored-revisions';
@@ -26,4 +27,16 @@ export function recordedRollout({ metadata, status }: AnySet): Partial<AnySetSta
     working: previous.map(({ members }) => members).join(),
     previous,
   };
+}
+
+/** Each member's last revision in `status.rollout`, which outlives its pod (OS-334). */
+export function recordedRevisions(
+  { revision, updated, previous = [] }: Partial<NonNullable<AnySetStatus['rollout']>>,
+  update: string,
+): Map<number, string> {
+  const revisions = new Map<number, string>();
+  for (const entry of [...previous, { revision: revision ?? update, members: updated }]) {
+    for (const ordinal of listedOrdinals(entry.members)) revisions.set(ordinal, entry.revision);
+  }
+  return revisions;
 }

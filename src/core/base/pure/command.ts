@@ -32,21 +32,15 @@ export const quoted = (...commands: readonly Command[]): string =>
 export const quotedCommand = (program: Command['program'], ...args: readonly string[]): string =>
   quoted({ program, args });
 
-/** Commands below a sentence, each after a line break. A line break or `;` must follow them. */
+/** Commands below a sentence, each after a line break. Only a line break may follow them. */
 export const commandLines = (commands: readonly Command[]): string =>
   commands.map((command) => `\n  ${commandLine(command)}`).join('');
 
 const WORD = String.raw`(?:[\w@%+=:,./-]|'[^']*'|\\')+`;
 const PROGRAM = '(?:kubectl|ordinal|helm)';
 const CHAIN = String.raw`${PROGRAM}(?: (?:${WORD}|&&|\|))+`;
-/**
- * The third form follows a colon and ends its line. The conditions of operators have it, as in
- * `To resync it: kubectl delete -n shop …`, and so do lists of backups.
- */
-const IN_MESSAGE = new RegExp(
-  `(?<=\`)${CHAIN}(?=\`)|(?<=^  )${CHAIN}(?=;|$)|(?<=: )(?=kubectl (?:\\w+ )?-n |ordinal \\w+ SOURCE/)${CHAIN}(?=;|$)`,
-  'gm',
-);
+/** The two marks that `quoted` and `commandLines` write. Nothing else in a message is a command. */
+const IN_MESSAGE = new RegExp(`(?<=\`)${CHAIN}(?=\`)|(?<=^  )${CHAIN}$`, 'gm');
 const IN_CHAIN = new RegExp(`${WORD}(?: ${WORD})*`, 'g');
 
 /** Replaces each command of a message with the result of `write`, unless that is undefined. */

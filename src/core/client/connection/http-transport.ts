@@ -19,6 +19,7 @@ import type {
 import type { RequestHeaders } from './impersonation.ts';
 import { LineSplitter } from './line-splitter.ts';
 import { ListParser } from './list-parser.ts';
+import { withPlainParser } from './plain-parser.ts';
 import { proxyFor, type Environment } from './proxy.ts';
 import { parseObject, refusalFrom } from './refusal.ts';
 import { renewableAgent, type ClientIdentity } from './renewed-agent.ts';
@@ -198,11 +199,16 @@ async function createAgent(options: HttpTransportOptions): Promise<Dispatcher> {
     const { createProxyAgent } = await import('./proxy-agent.ts');
     return createProxyAgent(proxy, { connect, connectProxy: { timeout: CONNECT_TIMEOUT_MS } });
   }
-  const [{ Agent }, tls] = await Promise.all([import('undici'), import('node:tls')]);
-  if (!server.startsWith('https:')) return new Agent({ connect });
+  const [{ Agent, buildConnector }, tls] = await Promise.all([
+    import('undici'),
+    import('node:tls'),
+  ]);
   try {
     // Share one secure context, or the connection of each watch would parse the keys again.
-    return new Agent({ connect: { ...connect, secureContext: tls.createSecureContext(connect) } });
+    const shared = server.startsWith('https:') && {
+      secureContext: tls.createSecureContext(connect),
+    };
+    return new Agent({ connect: withPlainParser(buildConnector({ ...connect, ...shared })) });
   } catch (error) {
     throw connectionError(server, error);
   }

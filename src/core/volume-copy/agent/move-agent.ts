@@ -11,6 +11,11 @@ import { runSender } from './sender.ts';
 const [role, base = ''] = process.argv.slice(-2);
 const frames = readFrames(process.stdin);
 const send: Send = async (message, bytes) => {
+  // A small file is three frames, and each write passes two API servers and the command.
+  if (process.stdout.writableCorked === 0) {
+    process.stdout.cork();
+    setImmediate(() => process.stdout.uncork());
+  }
   if (process.stdout.write(encodeFrame(message, bytes))) return;
   await new Promise((resolve) => process.stdout.once('drain', resolve));
 };

@@ -180,7 +180,8 @@ class Receiver {
   }
 
   #write({ at, mayHaveHoles }: Extract<Message, { op: 'block' }>, packed: Buffer): void {
-    const block = brotliDecompressSync(packed, { chunkSize: BLOCK_BYTES + 1 });
+    const chunkSize = Math.min(BLOCK_BYTES + 1, PAGE_BYTES + 4 * packed.length);
+    const block = brotliDecompressSync(packed, { chunkSize });
     const step = mayHaveHoles ? PAGE_BYTES : block.length;
     for (let start = 0; start < block.length; start += step) {
       const part = block.subarray(start, start + step);

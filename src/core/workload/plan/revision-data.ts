@@ -3,7 +3,11 @@
 import type { ControllerRevision, PodTemplateSpec } from '../../api/generated/types.ts';
 import { canonicalJson } from '../../api/meta/canonical-json.ts';
 import { fnv32, safeEncode } from '../../api/meta/fnv.ts';
-import { nameOf, type JsonObject } from '../../api/meta/object.ts';
+import { deepFreeze, nameOf, type JsonObject } from '../../api/meta/object.ts';
+import { applyStrategicMerge } from '../../api/meta/patch/strategic-merge.ts';
+import { builtinTypes } from '../../api/meta/type-model.ts';
+import type { AnySet } from '../../api/ordinal/any-set.ts';
+import { memoizedPair } from '../../base/pure/memoize.ts';
 import { compareText } from '../../base/pure/text.ts';
 
 const canonicalData = new WeakMap<object, string>();
@@ -46,4 +50,26 @@ export function sortRevisions(revisions: readonly ControllerRevision[]): Control
       compareText(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? '') ||
       compareText(nameOf(a), nameOf(b)),
   );
+}
+
+/** The live set with the revision's data merged over it (SS-529). */
+export function setAtRevision(set: AnySet, revision: ControllerRevision): AnySet {
+  const merged = applyStrategicMerge(set as unknown as JsonObject, revision.data as JsonObject, {
+    type: 'StatefulSet',
+    model: builtinTypes,
+  });
+  return merged as unknown as AnySet;
+}
+
+/** The pod template that pods of a revision are built from; frozen, as it is shared. */
+export const templateAtRevision = memoizedPair(
+  (set: AnySet, revision: ControllerRevision): PodTemplateSpec =>
+    deepFreeze(structuredClone(setAtRevision(set, revision).spec?.template ?? {})),
+);
+
+export const ROLLOUT_FAILED = 'apps.ordinal.dev/rollout-failed';
+
+/** Why the last rollout of the revision failed; undefined if none is known to have failed. */
+export function recordedFailure({ metadata }: ControllerRevision): string | undefined {
+  return metadata.annotations?.[ROLLOUT_FAILED];
 }

@@ -4,15 +4,15 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists, isConflict } from '../../../core/api/meta/status-error.ts';
 import { type AnySet, isDividedSet } from '../../../core/api/ordinal/any-set.ts';
+import { contextsOf } from '../../../core/api/ordinal/cluster-assignment.ts';
+import { SYNC_FAILED } from '../../../core/api/ordinal/condition-names.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { createController } from '../../../core/client/controller.ts';
-import {
-  contextsOf,
-  type ObjectsInCluster,
-  type ClusterObservation,
-  type UnreachableCluster,
+import type {
+  ClusterObservation,
+  ObjectsInCluster,
+  UnreachableCluster,
 } from '../plan/divided/observation.ts';
-import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
 import {
   type DividedContext,
   type LinkedClusterAccess,

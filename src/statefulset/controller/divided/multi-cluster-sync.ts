@@ -7,8 +7,8 @@ import {
   type AnySetStatus,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
+import { MEMBER_NAMES_MISSING_CONDITION } from '../../../core/api/ordinal/condition-names.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { MEMBER_NAMES_MISSING_CONDITION } from '../plan/divided/member-names.ts';
 import { reportOnAllBudgets, type ClusterObservation } from '../plan/divided/observation.ts';
 import { CLUSTERS_READY, withClusterReports } from '../plan/divided/report.ts';
 import { withReadiness } from '../plan/rollout/conditions.ts';

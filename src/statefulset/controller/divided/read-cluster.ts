@@ -3,11 +3,11 @@
 import { nameOf, splitKey } from '../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { type AnySet, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { parsePodName, POD_NAME_LABEL } from '../../../core/api/ordinal/pod-identity.ts';
 import { persistentVolumeClaims, podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import type { ObjectsInCluster } from '../plan/divided/observation.ts';
-import { parsePodName, POD_NAME_LABEL } from '../plan/identity.ts';
 
 /**
  * Reads the PDBs first and the set last, so that the set that drives decisions is never older than

@@ -2,10 +2,10 @@
 // name, and sends the request to the cluster that this ordinal is assigned to.
 import type { DeleteOptions, Pod } from '../../../core/api/generated/types.ts';
 import { type KubernetesObject, nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { createClient } from '../../../core/client/create-client.ts';
 import { withOwner } from '../plan/divided/plan-members.ts';
-import { parsePodName } from '../plan/identity.ts';
 
 export interface Route {
   readonly client: Client;

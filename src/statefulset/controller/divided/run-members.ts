@@ -1,4 +1,5 @@
 // The home cluster's reconciliation of a set's members in all clusters.
+import { isFileSystemResizePending } from '../../../core/api/core/volume/claim-size.ts';
 import type { ControllerRevision, Pod } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -13,6 +14,12 @@ import {
   isDividedSet,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
+import { isProtectedFromPruning } from '../../../core/api/ordinal/claim-marks.ts';
+import {
+  clusterShareOf,
+  isFenced,
+  PLACEMENT_GATE,
+} from '../../../core/api/ordinal/cluster-assignment.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
 import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -22,13 +29,10 @@ import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { WriteLog } from '../../../core/workload/write-log.ts';
 import { applyPlan } from '../apply-plan.ts';
 import { keepBudgets, leaderBudgetName } from '../membership/keep-budget.ts';
-import { isFenced } from '../plan/divided/division.ts';
-import { membersIn, PLACEMENT_GATE, clusterShareOf } from '../plan/divided/observation.ts';
+import { membersIn } from '../plan/divided/observation.ts';
 import { claimsAsOwnedBySet, type MembersPlan, planMembers } from '../plan/divided/plan-members.ts';
 import { isRevisionOfSet } from '../plan/revisions.ts';
 import { finishStatus, statusToWriteFirst } from '../plan/status.ts';
-import { isProtectedFromPruning } from '../plan/volumes/claim-marks.ts';
-import { isFileSystemResizePending } from '../plan/volumes/held-growth.ts';
 import { patchableRevisions } from '../rollout/rewrite-revisions.ts';
 import { createSetEvents } from '../status/set-events.ts';
 import { resolveRevisions, truncateRevisionHistory } from '../sync-set.ts';

@@ -11,6 +11,13 @@ import {
   type ClusterAssignment,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
+import { isFenced, isGated } from '../../../core/api/ordinal/cluster-assignment.ts';
+import {
+  CHANGED_OUTSIDE_HOME,
+  HOME_LACKS_SET,
+  MEMBER_NAMES_MISSING_CONDITION,
+} from '../../../core/api/ordinal/condition-names.ts';
+import { isMarkedFenced } from '../../../core/api/ordinal/fence-marks.ts';
 import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
@@ -22,22 +29,10 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import { acceptSpec, type Members } from '../acceptance/accept-spec.ts';
 import { stallOf } from '../plan/acceptance/stalled-set.ts';
 import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.ts';
-import { isFenced, movedOrdinals, nextClusterAssignment } from '../plan/divided/division.ts';
-import { isMarkedFenced } from '../plan/divided/fence-marks.ts';
-import { MEMBER_NAMES_MISSING_CONDITION } from '../plan/divided/member-names.ts';
-import { isGated, membersIn } from '../plan/divided/observation.ts';
-import {
-  CHANGED_OUTSIDE_HOME,
-  demotedCopy,
-  specOfCopies,
-  withOutsideChange,
-} from '../plan/divided/outside-changes.ts';
-import {
-  CLUSTERS_READY,
-  HOME_LACKS_SET,
-  linkFaults,
-  readyMembers,
-} from '../plan/divided/report.ts';
+import { movedOrdinals, nextClusterAssignment } from '../plan/divided/division.ts';
+import { membersIn } from '../plan/divided/observation.ts';
+import { demotedCopy, specOfCopies, withOutsideChange } from '../plan/divided/outside-changes.ts';
+import { CLUSTERS_READY, linkFaults, readyMembers } from '../plan/divided/report.ts';
 import { type DividedRole, roleOf } from '../plan/divided/role.ts';
 import { withStatusOnly } from '../status/write-status.ts';
 import { deleteCopies, syncSetCopies, deleteStrayPods, setFinalizer } from './copies.ts';

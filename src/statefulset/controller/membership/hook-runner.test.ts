@@ -1,9 +1,9 @@
 // Hooks of OrdinalSets, with a pod that answers as the test says.
 import { expect, it } from 'vitest';
+import { CANCEL_LEAVE } from '../../../core/api/ordinal/hook-marks.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { HookOutcome } from '../../../core/workload/run-hook.ts';
-import { CANCEL_LEAVE } from '../plan/membership/hooks.ts';
 import { buildMember, buildSet, DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
 import { useController } from '../testing/controller-test-kit.ts';

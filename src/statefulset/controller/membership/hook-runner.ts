@@ -3,13 +3,6 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespacedName, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { pods } from '../../../core/api/resources.ts';
-import type { Clock } from '../../../core/base/clock.ts';
-import { errorMessage } from '../../../core/base/errors.ts';
-import { formatTime, isFutureTime, parseTime } from '../../../core/base/pure/time.ts';
-import type { Client } from '../../../core/client/client.ts';
-import type { EventRecorder } from '../../../core/client/controller-context.ts';
-import { hookFailure, type RunInPod } from '../../../core/workload/run-hook.ts';
 import {
   CANCEL_LEAVE,
   HOOK_DONE,
@@ -17,7 +10,14 @@ import {
   isLeaving,
   LEAVE_FAILED,
   LEAVING_ANNOTATION,
-} from '../plan/membership/hooks.ts';
+} from '../../../core/api/ordinal/hook-marks.ts';
+import { pods } from '../../../core/api/resources.ts';
+import type { Clock } from '../../../core/base/clock.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
+import { formatTime, isFutureTime, parseTime } from '../../../core/base/pure/time.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { EventRecorder } from '../../../core/client/controller-context.ts';
+import { hookFailure, type RunInPod } from '../../../core/workload/run-hook.ts';
 import { leaveFailure } from '../plan/membership/leave.ts';
 import type { HookCall } from '../plan/snapshot.ts';
 

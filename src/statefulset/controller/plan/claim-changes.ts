@@ -1,10 +1,10 @@
 // Compares the PVCs of one pod with the claim templates and the retention policy.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { hasLeft, isLeaving } from '../../../core/api/ordinal/hook-marks.ts';
 import { claimNames, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { buildClaims, mountedClaim } from './claims.ts';
 import type { Member } from './member.ts';
-import { hasLeft, isLeaving } from './membership/hooks.ts';
 import {
   blocksCreation,
   claimMatchesPolicy,

@@ -8,16 +8,16 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import {
+  CLAIM_TEMPLATE_ANNOTATION,
+  pruningProtection,
+  claimTemplateHash,
+} from '../../../core/api/ordinal/claim-marks.ts';
 import { claimName, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../core/api/ordinal/overrides.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import { hasCanonicalName } from './identity.ts';
 import type { Snapshot } from './snapshot.ts';
-import {
-  CLAIM_TEMPLATE_ANNOTATION,
-  pruningProtection,
-  claimTemplateHash,
-} from './volumes/claim-marks.ts';
 
 function templatesOf(set: AnySet): readonly Embedded<PersistentVolumeClaim>[] {
   return set.spec?.volumeClaimTemplates ?? [];

@@ -1,12 +1,12 @@
 // Step 1: every member gets its pod, in order (SS-306 … SS-315, SS-320 … SS-327).
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { isOrdered } from '../../../core/api/ordinal/any-set.ts';
 import { isPending, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { claimChanges, claimsMatchPolicy, needsNoChange, staleClaim } from './claim-changes.ts';
 import { startCreation, type CreationStep } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
 import { deletionOf, type Member, type MemberDecision } from './member.ts';
-import { isOrdered } from './ordinals.ts';
 import { membersPastBlocker, newPodOf, planOrdinalSetMember } from './ordinalset-members.ts';
 import { planRepair } from './repair-pod.ts';
 import type { Action, Snapshot } from './snapshot.ts';

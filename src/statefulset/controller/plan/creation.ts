@@ -1,9 +1,10 @@
 // Collects the decisions of step 1 (create-missing.ts) into its tasks and waits.
+import { isOrdered } from '../../../core/api/ordinal/any-set.ts';
 import { isPending } from '../../../core/workload/plan/pod-state.ts';
 import { claimsOfOrdinal } from './claim-changes.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member, MemberDecision } from './member.ts';
-import { isOrdered, executionOrderOf } from './ordinals.ts';
+import { executionOrderOf } from './ordinals.ts';
 import { waitsForStableMembers } from './ordinalset-members.ts';
 import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import { nextStableMs } from './volumes/stable-members.ts';

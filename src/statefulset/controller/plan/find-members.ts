@@ -2,13 +2,13 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { desiredOrdinals, podNameOf } from '../../../core/api/ordinal/members.ts';
+import { revisionForNewPod } from '../../../core/api/ordinal/update-reach.ts';
 import { isAvailableSince } from '../../../core/workload/plan/pod-state.ts';
 import { idleMembers, type IdleMembers } from './cache/idle-members.ts';
 import { internedNameOf, type PodSummary } from './cache/pod-facts.ts';
 import { podIndexOf, type PodIndex } from './cache/pod-index.ts';
 import type { Member } from './member.ts';
 import { leaderLast } from './membership/removal-order.ts';
-import { revisionForNewPod } from './new-pod.ts';
 import { decideDownMembers, type DownMembers } from './rollout/down-members.ts';
 import type { Snapshot } from './snapshot.ts';
 

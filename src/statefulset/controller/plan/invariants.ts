@@ -3,12 +3,12 @@
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
+import { ordinalOf, revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
+import { retentionPolicy } from '../../../core/api/ordinal/retention-policy.ts';
+import { isBelowPartition } from '../../../core/api/ordinal/update-reach.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
 import { fencedSecondsOf } from './fencing/guard-container.ts';
-import { ordinalOf, revisionOf } from './identity.ts';
-import { retentionPolicy } from './retention.ts';
 import { historyOf, revisionNamed } from './rollout/history.ts';
-import { isBelowPartition } from './rollout/reach.ts';
 import type { Plan, Snapshot } from './snapshot.ts';
 import { isToBeReplaced } from './volumes/replacement.ts';
 

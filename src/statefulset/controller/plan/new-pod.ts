@@ -6,13 +6,15 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { ordinalStart, podNameOf } from '../../../core/api/ordinal/members.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   legacyOverrideMark,
   memberTemplate,
   overrideMark,
 } from '../../../core/api/ordinal/overrides.ts';
+import { REVISION_LABEL } from '../../../core/api/ordinal/pod-identity.ts';
 import { podNamePrefix } from '../../../core/workload/plan/pod-template.ts';
+import { templateAtRevision } from '../../../core/workload/plan/revision-data.ts';
 import {
   hasExpectedVolumes,
   storageMatches,
@@ -23,27 +25,9 @@ import {
   identityLabels,
   identityMatches,
   OVERRIDE_ANNOTATION,
-  RESIZING_ANNOTATION,
-  REVISION_LABEL,
   ownerReferenceToSet,
+  RESIZING_ANNOTATION,
 } from './identity.ts';
-import { templateAtRevision } from './revisions.ts';
-import { firstOrdinalToUpdate } from './rollout/reach.ts';
-
-/** SS-421 … SS-424: which revision a pod created now is built from. */
-export function revisionForNewPod(
-  set: AnySet,
-  ordinal: number,
-  { current, update }: { current: ControllerRevision; update: ControllerRevision },
-): ControllerRevision {
-  const strategy = set.spec?.updateStrategy;
-  if (strategy?.type !== 'RollingUpdate') return update;
-  const start = ordinalStart(set);
-  const boundary = strategy.rollingUpdate
-    ? firstOrdinalToUpdate(set, start)
-    : start + (set.status?.currentReplicas ?? 0);
-  return ordinal < boundary ? current : update;
-}
 
 /**
  * The pod to create: template, identity, claim volumes and owner (SS-101 … SS-112, SS-205). It

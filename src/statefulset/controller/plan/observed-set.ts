@@ -14,15 +14,15 @@ import {
   nameOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
-import type { Stall } from '../../../core/api/ordinal/accepted-spec.ts';
+import { reportedStall, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../../core/api/ordinal/ordinalset-defaults.ts';
 import { validationErrorsOf as faultsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
+import { isMemberOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { sortRevisions } from '../../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { lastAcceptedSpec } from './acceptance/last-accepted.ts';
 import { stalledSet } from './acceptance/stalled-set.ts';
-import { isMemberOf } from './identity.ts';
 import {
   currentRevisionOf,
   decideUpdateRevision,
@@ -62,6 +62,28 @@ export function plannedSet(
     faultsOf,
   });
   return accepted && stalledSet(set, accepted, { stall, faultsOf });
+}
+
+/** No option changes the revision or the spec of a new pod, except for the guard's image. */
+const OPTIONS = { maxUnavailable: false, emulatedVersion: DEFAULT_VERSION };
+
+/** The input of an outlook. Undefined if the controller plans nothing for the set. */
+export function observedSnapshot(
+  stored: AnySet,
+  observed: ObservedObjects & { readonly nowMs: number },
+): Snapshot | undefined {
+  const read = stored.kind === 'OrdinalSet' ? withSetDefaults(stored) : stored;
+  const set = plannedSet(read, reportedStall(read), observed);
+  return (
+    set && {
+      set,
+      revisions: snapshotRevisionsOf(set, observed),
+      pods: memberPodsOf(set, observed.pods),
+      claim: (name) => observed.claims?.find((claim) => nameOf(claim) === name),
+      nowMs: observed.nowMs,
+      options: OPTIONS,
+    }
+  );
 }
 
 /** The set's pods, and the orphans that it is about to adopt. */

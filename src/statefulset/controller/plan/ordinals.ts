@@ -1,16 +1,8 @@
 // The order in which a set treats its members, and how many of them it can spare.
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isOrdered, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
-import { ordinalsIn, parseOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
-
-/** True with the policy OrderedReady, under which each pod waits for the previous one. */
-export const isOrdered = ({ spec }: AnySet) => spec?.podManagementPolicy !== 'Parallel';
 
 export const executionOrderOf = (set: AnySet) => (isOrdered(set) ? 'serial' : 'slow-start');
-
-/** The ordinals in a field of the status, such as `0-2,4`. */
-export const listedOrdinals = (list: string | undefined) =>
-  new Set(ordinalsIn(parseOrdinals(list)));
 
 /**
  * OS-323: how many members an update may take down beside the offline ones, in a set without

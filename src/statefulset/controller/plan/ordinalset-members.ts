@@ -1,19 +1,20 @@
 // What an OrdinalSet decides differently in step 1 (create-missing.ts). None of these functions
 // changes the plan of a StatefulSet.
 import type { Pod } from '../../../core/api/generated/types.ts';
+import { isLeaving } from '../../../core/api/ordinal/hook-marks.ts';
+import { revisionForNewPod } from '../../../core/api/ordinal/update-reach.ts';
+import { cannotRun } from '../../../core/workload/plan/pod-health.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { withGuard } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
 import { leaderWaitOfReturning } from './leader/removed-members.ts';
 import { deletionOf, type Member, type MemberDecision } from './member.ts';
-import { isLeaving } from './membership/hooks.ts';
 import { joinCall, planJoining } from './membership/join.ts';
 import { leaveFailure, withLeavingMark } from './membership/leave.ts';
 import { planLeaving } from './membership/wanted-again.ts';
-import { buildMemberPod, revisionForNewPod } from './new-pod.ts';
+import { buildMemberPod } from './new-pod.ts';
 import { mayPassBlocker } from './rollout/down-members.ts';
 import { withHeldBackMark } from './rollout/held-back.ts';
-import { cannotRun } from './rollout/pod-health.ts';
 import type { Action, Snapshot, Wait } from './snapshot.ts';
 import { restartsForExpansion } from './volumes/growth.ts';
 import { keepsOldVolume, migrationOf, planMigration } from './volumes/migration.ts';

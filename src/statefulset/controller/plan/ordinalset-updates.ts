@@ -2,16 +2,16 @@
 // changes the plan of a StatefulSet.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isInUpdateRange } from '../../../core/api/ordinal/update-reach.ts';
+import { isLeaderPod } from '../../../core/workload/plan/leader-pod.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from './cache/pod-facts.ts';
 import type { FoundMembers } from './find-members.ts';
-import { isLeaderPod } from './leader/leader-record.ts';
 import type { Member } from './member.ts';
 import { missingVoterWait } from './membership/restart-to-leave.ts';
 import { spareBesideOffline } from './ordinals.ts';
 import { crashingMember } from './rollout/down-members.ts';
 import { groupSetToWaitFor } from './rollout/group.ts';
-import { isInUpdateRange } from './rollout/reach.ts';
 import { isBeingResized, isResizable } from './rollout/resize.ts';
 import { verificationOf } from './rollout/verify.ts';
 import type { Snapshot } from './snapshot.ts';

@@ -1,8 +1,9 @@
 // The planning that an OrdinalSet adds around the StatefulSet steps: extra members before those
 // steps, the quorum check and further steps after them, and records in the status. None of this
 // affects the plan of a StatefulSet.
-import type { AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import { isOrdered, type AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
+import { nextHealthChangeMs } from '../../../core/workload/plan/pod-health.ts';
 import { withOverduePodReleases } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
 import { planDrain } from './leader/drain.ts';
@@ -21,12 +22,11 @@ import { keepQuorum } from './membership/quorum.ts';
 import { removalDueMs } from './membership/removal-order.ts';
 import { planRestartsToLeave } from './membership/restart-to-leave.ts';
 import { withStartedMembers } from './membership/started-members.ts';
-import { isOrdered, executionOrderOf } from './ordinals.ts';
+import { executionOrderOf } from './ordinals.ts';
 import { waitsOfKeptRevisions } from './rollout/down-members.ts';
 import { nextHoldEndMs } from './rollout/held-back.ts';
 import { nextPullDeadlineMs } from './rollout/pending-pods.ts';
 import { pendingWork } from './rollout/pending-work.ts';
-import { nextHealthChangeMs } from './rollout/pod-health.ts';
 import { reportProgress, type ProgressInput, type UpdateProgress } from './rollout/progress.ts';
 import { recordsNextMember, rolloutRecord } from './rollout/record.ts';
 import { recreateProgress } from './rollout/recreate.ts';

@@ -1,6 +1,6 @@
 // Plans one sync of a set (SS-301). The same snapshot always gives the same plan, which
-// apply-plan.ts carries out. This folder implements StatefulSet behaviour, and its subfolders add
-// the other features.
+// apply-plan.ts carries out. This folder has the steps of both kinds, and its subfolders have the
+// features that the steps call. outlook.ts answers questions about one member.
 import { createMissing } from './create-missing.ts';
 import { findMembers, type FoundMembers } from './find-members.ts';
 import { assertKeepsData } from './invariants.ts';

@@ -1,22 +1,24 @@
 // Step 2: pods outside the range are deleted, highest ordinal first (SS-328 … SS-339).
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { isOrdered } from '../../../core/api/ordinal/any-set.ts';
+import { isLeaving } from '../../../core/api/ordinal/hook-marks.ts';
+import { ordinalOf } from '../../../core/api/ordinal/pod-identity.ts';
+import { skipsLeave } from '../../../core/api/ordinal/skip-leave.ts';
+import { failsToStart } from '../../../core/workload/plan/pod-health.ts';
 import { holdsRemovals } from './acceptance/stalled-set.ts';
 import { claimChanges } from './claim-changes.ts';
 import type { CreationStep } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
-import { ordinalOf } from './identity.ts';
 import { mayHoldOnlyCopy } from './leader/take-over.ts';
-import { deletionOrHookAction, isLeaving } from './membership/hooks.ts';
+import { deletionOrHookAction } from './membership/hooks.ts';
 import {
   mayScaleDownPastUnhealthy,
   removalOrder,
   removalWait,
 } from './membership/removal-order.ts';
 import { keepsRevision } from './membership/restart-to-leave.ts';
-import { skipsLeave } from './membership/skip-leave.ts';
-import { isOrdered, executionOrderOf } from './ordinals.ts';
-import { failsToStart } from './rollout/failed-revision.ts';
+import { executionOrderOf } from './ordinals.ts';
 import type { Snapshot, PlanContribution, MemberTask, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
 import {

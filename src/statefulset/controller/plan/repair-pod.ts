@@ -1,9 +1,10 @@
 // Repairs an existing pod whose identity, volumes or PVC owners are not those of its ordinal.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { claimChanges, claimsMatchPolicy } from './claim-changes.ts';
 import { storageMatches, volumesWithClaims } from './claims.ts';
-import { identityMatches, ordinalOf, setIdentity } from './identity.ts';
+import { identityMatches, setIdentity } from './identity.ts';
 import type { Action, Snapshot } from './snapshot.ts';
 
 /** An OrdinalSet changes the volumes of a pod by replacing it (OS-402), and never repairs them. */

@@ -4,6 +4,7 @@ import type { OwnerReference, PersistentVolumeClaim } from '../../../core/api/ge
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
+import { retentionPolicy } from '../../../core/api/ordinal/retention-policy.ts';
 import { deletedWith } from '../../../core/volume-guard/plan/reason.ts';
 import { ownerReferenceToSet } from './identity.ts';
 
@@ -16,22 +17,6 @@ export interface PodOwner {
   goesForGood?: boolean;
   /** The member may have the only copy of its data (OS-307, OS-321). */
   isNeeded?: boolean;
-}
-
-interface Policy {
-  whenScaled: 'Retain' | 'Delete';
-  whenDeleted: 'Retain' | 'Delete';
-}
-
-/** SS-270, SS-271: a missing policy or an unknown value is Retain / Retain. */
-export function retentionPolicy(set: AnySet): Policy {
-  const policy = set.spec?.persistentVolumeClaimRetentionPolicy;
-  const { whenScaled = 'Retain', whenDeleted = 'Retain' } = policy ?? {};
-  const known = (value: string) => value === 'Retain' || value === 'Delete';
-  if (!known(whenScaled) || !known(whenDeleted)) {
-    return { whenScaled: 'Retain', whenDeleted: 'Retain' };
-  }
-  return { whenScaled, whenDeleted } as Policy;
 }
 
 function referencesOf(claim: PersistentVolumeClaim): readonly OwnerReference[] {
@@ -122,6 +107,10 @@ export function claimMatchesPolicy(
   const owner = wantedOwner(set, pod);
   return ownedBySet === (owner === 'set') && ownedByPod === (owner === 'pod');
 }
+
+/** Whether the policy gives the PVC to the pod, so that the garbage collector deletes both. */
+export const isDeletedWithPod = (set: AnySet, claim: PersistentVolumeClaim, pod: PodOwner) =>
+  !hasUnexpectedController(set, claim, pod) && wantedOwner(set, pod) === 'pod';
 
 const BY_POLICY = { is: 'asked', by: 'persistentVolumeClaimRetentionPolicy' } as const;
 

@@ -1,21 +1,22 @@
 // Revisions: a pod template as data, its hash and name, and which one is current (section 7 of the
 // rules).
 import { templateDefaults } from '../../../core/api/core/pod/pod-defaults.ts';
-import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/generated/types.ts';
+import type { ControllerRevision } from '../../../core/api/generated/types.ts';
 import { matches, type Selector } from '../../../core/api/meta/labels.ts';
 import {
   controllerOf,
-  deepFreeze,
   nameOf,
   namespaceOf,
   uidOf,
   type JsonObject,
 } from '../../../core/api/meta/object.ts';
-import { applyStrategicMerge } from '../../../core/api/meta/patch/strategic-merge.ts';
-import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { memoizedPair } from '../../../core/base/pure/memoize.ts';
-import { dataText, revisionHash, templateData } from '../../../core/workload/plan/revision-data.ts';
+import {
+  dataText,
+  revisionHash,
+  setAtRevision,
+  templateData,
+} from '../../../core/workload/plan/revision-data.ts';
 import { keepsControlledObjects, ownerReferenceToSet } from './identity.ts';
 
 /** SS-516: revisions are labelled with their hash. */
@@ -122,21 +123,6 @@ export function reproducesRevisionData(
   if (rebuilt.spec) templateDefaults(rebuilt.spec.template);
   return dataText(revisionData(rebuilt)) === text;
 }
-
-/** The live set with the revision's data merged over it (SS-529). */
-export function setAtRevision(set: AnySet, revision: ControllerRevision): AnySet {
-  const merged = applyStrategicMerge(set as unknown as JsonObject, revision.data as JsonObject, {
-    type: 'StatefulSet',
-    model: builtinTypes,
-  });
-  return merged as unknown as AnySet;
-}
-
-/** The pod template that pods of a revision are built from; frozen, as it is shared. */
-export const templateAtRevision = memoizedPair(
-  (set: AnySet, revision: ControllerRevision): PodTemplateSpec =>
-    deepFreeze(structuredClone(setAtRevision(set, revision).spec?.template ?? {})),
-);
 
 /** The listed revision named by the status; if there is none, the update revision (SS-527). */
 export function currentRevisionOf(

@@ -1,13 +1,13 @@
 // Step 3: pods of an old revision are deleted, from the highest ordinal down, so that step 1
 // recreates them at the update revision (SS-431 … SS-461, SS-471).
+import { isOrdered } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalStart } from '../../../core/api/ordinal/members.ts';
+import { firstOrdinalToUpdate } from '../../../core/api/ordinal/update-reach.ts';
 import { internedNameOf } from './cache/pod-facts.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from './find-members.ts';
 import type { Member } from './member.ts';
-import { isOrdered } from './ordinals.ts';
 import { isUpdatedOutOfOrder, restrictUpdate, withLeaderLast } from './ordinalset-updates.ts';
 import type { ScaleDownStep } from './remove-condemned.ts';
-import { firstOrdinalToUpdate } from './rollout/reach.ts';
 import type { Snapshot, PlanContribution } from './snapshot.ts';
 import { hasUpdateBudget, maxUnavailableOf, updateStep, type UpdateDecision } from './update.ts';
 import { outdatedWaits } from './waits/update-waits.ts';

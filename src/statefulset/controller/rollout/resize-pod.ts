@@ -10,11 +10,12 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { isForbidden, isInvalid } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { REVISION_LABEL } from '../../../core/api/ordinal/pod-identity.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
-import { RESIZING_ANNOTATION, REVISION_LABEL } from '../plan/identity.ts';
+import { RESIZING_ANNOTATION } from '../plan/identity.ts';
 import { resizeRefusedAnnotation } from '../plan/rollout/resize.ts';
 import type { TrackedCache } from '../set-caches.ts';
 import type { SetEvents } from '../status/set-events.ts';

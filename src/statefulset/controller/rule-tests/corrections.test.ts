@@ -5,12 +5,15 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
+import {
+  CLAIM_TEMPLATE_ANNOTATION,
+  claimTemplateHash,
+} from '../../../core/api/ordinal/claim-marks.ts';
 import { legacyOverrideMark } from '../../../core/api/ordinal/overrides.ts';
 import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
 import { OVERRIDE_ANNOTATION } from '../plan/identity.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
-import { CLAIM_TEMPLATE_ANNOTATION, claimTemplateHash } from '../plan/volumes/claim-marks.ts';
 import { ordinalSetKind } from '../set-kind.ts';
 import { namespace, useController } from '../testing/controller-test-kit.ts';
 

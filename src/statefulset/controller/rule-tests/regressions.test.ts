@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
+import { REVISION_LABEL } from '../../../core/api/ordinal/pod-identity.ts';
 import {
   controllerRevisions,
   persistentVolumeClaims,
   pods,
   statefulSets,
 } from '../../../core/api/resources.ts';
-import { REVISION_LABEL } from '../plan/identity.ts';
 import { buildSet, DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { CLAIM_WAKE_DELAY_MS } from '../set-triggers.ts';
 import { namespace, useController, type TestController } from '../testing/controller-test-kit.ts';

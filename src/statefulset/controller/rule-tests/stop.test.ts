@@ -5,15 +5,15 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
+import { HOOK_DONE, LEAVING_ANNOTATION } from '../../../core/api/ordinal/hook-marks.ts';
 import {
   controllerRevisions,
   persistentVolumeClaims,
   podDisruptionBudgets,
   pods,
 } from '../../../core/api/resources.ts';
+import { recordedFailure } from '../../../core/workload/plan/revision-data.ts';
 import { rolloutState } from '../../rollout/plan/rollout-state.ts';
-import { HOOK_DONE, LEAVING_ANNOTATION } from '../plan/membership/hooks.ts';
-import { recordedFailure } from '../plan/rollout/revision-failure.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';

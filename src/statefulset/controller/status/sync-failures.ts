@@ -3,10 +3,10 @@
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { keyOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { SYNC_FAILED } from '../../../core/api/ordinal/condition-names.ts';
 import { type Clock, monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
-import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
 
 /**
  * A failure is reported once it has lasted this long and this many tries. A stale cache catches up

@@ -2,14 +2,14 @@
 import { keyOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { statefulSets } from '../../../core/api/resources.ts';
-import type { Client } from '../../../core/client/client.ts';
-import type { Lister } from '../../../core/client/informer.ts';
 import {
   nameCollisionsOf,
   claimCollisionMessage,
   type NameCollision,
-} from '../plan/volumes/same-claims.ts';
+} from '../../../core/api/ordinal/same-claims.ts';
+import { statefulSets } from '../../../core/api/resources.ts';
+import type { Client } from '../../../core/client/client.ts';
+import type { Lister } from '../../../core/client/informer.ts';
 
 export interface ClaimNamesOptions {
   readonly client: Client;

@@ -4,12 +4,12 @@ import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generat
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../core/api/ordinal/members.ts';
+import { ordinalOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { nodes, persistentVolumes } from '../../../core/api/resources.ts';
 import { isPinnedToMissingNode, isTiedToNodes } from '../../../core/api/storage/lost-volume.ts';
 import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
-import { ordinalOf } from '../plan/identity.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
 import { podsToCheckForLoss } from '../plan/volumes/replacement.ts';
 

@@ -1,6 +1,7 @@
 // Expands volumes before they are full (OS-408). Usage is measured periodically inside the members,
 // outside the syncs, which works on any cluster without access to nodes.
 import { setMaxListeners } from 'node:events';
+import { withRequestedSize, requestedSizeOf } from '../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
@@ -17,7 +18,6 @@ import type { Lister } from '../../../core/client/informer.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { RunInPod } from '../../../core/workload/run-hook.ts';
 import { mountedClaim } from '../plan/claims.ts';
-import { withRequestedSize, requestedSizeOf } from '../plan/volumes/claim-size.ts';
 import {
   fullerLevelOf,
   usedPercentOf,

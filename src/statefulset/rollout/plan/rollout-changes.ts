@@ -1,9 +1,6 @@
 // The patches that restart, undo, pause and resume the rollout of a set. `ordinal rollout` sends
 // them, and the dashboard shows them as kubectl commands.
-import { templateDefaults } from '../../../core/api/core/pod/pod-defaults.ts';
 import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/generated/types.ts';
-import { DecodeError } from '../../../core/api/meta/decode-context.ts';
-import { decodeObject } from '../../../core/api/meta/decode.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
   isControlledBy,
@@ -14,8 +11,12 @@ import {
 import { applyJsonPatch } from '../../../core/api/meta/patch/json-patch.ts';
 import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { dataText, sortRevisions } from '../../../core/workload/plan/revision-data.ts';
-import { templateAtRevision } from '../../controller/plan/revisions.ts';
+import { withTemplateDefaults } from '../../../core/api/ordinal/effective-changes.ts';
+import {
+  dataText,
+  sortRevisions,
+  templateAtRevision,
+} from '../../../core/workload/plan/revision-data.ts';
 
 export interface SetPatch {
   readonly type: 'merge' | 'json';
@@ -49,9 +50,9 @@ export function undoPatch(set: AnySet, revision: ControllerRevision): SetPatch {
   const wanted = templateAtRevision(set, revision);
   const written = set.spec?.template;
   const minimal = asWritten(
-    withDefaults(wanted) as Json,
+    withTemplateDefaults(wanted) as Json,
     written as Json,
-    withDefaults(written) as Json,
+    withTemplateDefaults(written) as Json,
   ) as PodTemplateSpec | undefined;
   // Fall back to the full template if the minimal one is not equivalent. A default may depend on a
   // field that changes, as imagePullPolicy depends on the image.
@@ -83,22 +84,7 @@ export function hasTemplateOf(set: AnySet, revision: ControllerRevision): boolea
   return normalText(set.spec?.template) === normalText(templateAtRevision(set, revision));
 }
 
-const normalText = (template?: PodTemplateSpec) => dataText(withDefaults(template));
-
-/** An OrdinalSet stores its template as written, but revisions have the defaults filled in. */
-function withDefaults(template: PodTemplateSpec = {}): PodTemplateSpec {
-  try {
-    const written = { apiVersion: 'v1', kind: 'PodTemplate', metadata: {}, template };
-    const { object, problems } = decodeObject(written as unknown as Json, { type: 'PodTemplate' });
-    if (problems.length > 0) return template;
-    const filled = structuredClone(object['template'] ?? {}) as PodTemplateSpec;
-    templateDefaults(filled);
-    return filled;
-  } catch (error) {
-    if (error instanceof DecodeError) return template;
-    throw error;
-  }
-}
+const normalText = (template?: PodTemplateSpec) => dataText(withTemplateDefaults(template));
 
 export function isPaused({ kind, metadata, spec }: AnySet): boolean {
   if (kind === 'OrdinalSet') return spec?.paused === true;

@@ -32,6 +32,14 @@ test.each([
   ['is half updated', {}, HALF, 'Running'],
   ['has reached its partition', partition(2), HALF, 'Complete'],
   ['has not reached its partition', partition(1), HALF, 'Running'],
+  [
+    'has reached its partition above a start',
+    { ...partition(2), ordinals: { start: 5 } },
+    HALF,
+    'Complete',
+  ],
+  ['has been recreated', {}, progress('RecreateComplete', { status: 'False' }), 'Complete'],
+  ['lacks a feature gate', {}, progress('FeatureGateDisabled', { status: 'False' }), 'Failed'],
   ['waits for deletions', onDelete, HALF, 'Running'],
   ['had all pods deleted', onDelete, { currentRevision: 'a' }, 'Complete'],
 ])(
@@ -58,7 +66,12 @@ test.each([
     },
     'Running',
   ],
-  ['was rolled back', {}, progress('UpdateUndone', { status: 'False' }), 'Failed'],
+  [
+    'was rolled back',
+    {},
+    { conditions: [{ type: 'Stalled', status: 'True', reason: 'UpdateUndone' }] },
+    'Failed',
+  ],
   [
     'has a member offline',
     { ordinals: { offline: [1] } },

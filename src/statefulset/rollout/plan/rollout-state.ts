@@ -6,6 +6,7 @@ import {
   type AnySetStatus,
 } from '../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../core/api/ordinal/members.ts';
+import { hasUpdatedAllInReach } from '../../../core/api/ordinal/update-reach.ts';
 import { isPaused, partitionOf } from './rollout-changes.ts';
 
 export interface RolloutState {
@@ -27,7 +28,7 @@ export function rolloutState(set: AnySet): RolloutState {
   if (isStoppedOrStarting(set)) {
     const { reason, message = '' } = findCondition(status.conditions, 'Progressing') ?? {};
     if (reason === 'Stopped') return { phase: 'Complete', message };
-    return running(status.stop ? message : 'the controller ignores spec.stopped; upgrade it');
+    return running(message);
   }
 
   const { count } = desiredOrdinals(set);
@@ -42,10 +43,10 @@ export function rolloutState(set: AnySet): RolloutState {
 
 function failureOf({ conditions }: AnySetStatus) {
   const stalled = findCondition(conditions, 'Stalled');
-  if (stalled) return stalled.status === 'True' ? stalled : undefined;
-  // Fall back to `Progressing`, because earlier versions of the controller do not write `Stalled`.
+  if (stalled?.status === 'True') return stalled;
+  // A StatefulSet has no condition `Stalled`.
   const progress = findCondition(conditions, 'Progressing');
-  return progress?.status === 'False' ? progress : undefined;
+  return progress?.reason === 'FeatureGateDisabled' ? progress : undefined;
 }
 
 /** Undefined when nothing is left to wait for. */
@@ -73,9 +74,10 @@ function awaitedByConditions({ conditions }: AnySetStatus): string | undefined {
   return ready && ready.status !== 'True' ? ready.message : undefined;
 }
 
-function awaitedByCounts({ spec }: AnySet, status: AnySetStatus, count: number) {
+function awaitedByCounts(set: AnySet, status: AnySetStatus, count: number) {
+  const { spec } = set;
   const partition = partitionOf(spec);
-  if ((status.updatedReplicas ?? 0) < count - partition) return UPDATING;
+  if (!hasUpdatedAllInReach(set)) return UPDATING;
   // With OnDelete, Kubernetes never advances the current revision.
   const advances = partition === 0 && count > 0 && spec?.updateStrategy?.type !== 'OnDelete';
   return advances && status.currentRevision !== status.updateRevision ? UPDATING : undefined;

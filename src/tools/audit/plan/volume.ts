@@ -21,6 +21,7 @@ import {
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../core/api/ordinal/move-record.ts';
 import { ordinalsIn, parseOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import type { Usage } from '../../../core/api/storage/volume-usage.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
@@ -66,7 +67,7 @@ export function volumesOf(inventory: Inventory): Volume[] {
   const operatorsOf = operatorFinder(inventory);
   return listOf<PersistentVolumeClaim>(inventory, 'persistentvolumeclaims').map((claim) => {
     const key = keyOf(claim);
-    const { object: set, replicas } = sets.get(/^(.*)-\d+$/.exec(key)?.[1] ?? '') ?? {};
+    const { object: set, replicas } = sets.get(parsePodName(key).parent) ?? {};
     return {
       claim,
       persistent: persistent.get(claim.spec?.volumeName ?? ''),

@@ -33,9 +33,9 @@ import { snapshotClasses } from './snapshots/snapshot-classes.ts';
 import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots/snapshots.ts';
 import { backUpWithoutSnapshots } from './stopped/backup-stopped.ts';
 import { copyWhileInUse } from './stopped/copy-directly.ts';
+import { claimsWithDowntime, type DowntimeOptions } from './stopped/copy-or-stop.ts';
 import { claimsOfSameApplications } from './stopped/plan-copies.ts';
 import { CannotRestart, REPAIR_MEMBER_ADVICE } from './stopped/stop-errors.ts';
-import { claimsWithDowntime, type DowntimeOptions } from './stopped/when-to-stop.ts';
 import { discardVolumes } from './writing/write-volumes.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */

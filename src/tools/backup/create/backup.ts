@@ -2,6 +2,7 @@
 // their PVCs, and stores both with a description.
 import { monotonicMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { withoutRepeats } from '../../../core/base/pure/warning.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { withOutageRetries } from '../../../core/client/outage-retries.ts';
 import {
@@ -62,9 +63,13 @@ async function backUpOnce(cluster: OpenCluster, options: Attempt, work: Operatio
   return { ...written, objects: selected.objects.length, seconds, ...collected };
 }
 
+/** How long a request to a bucket may take after Ctrl-C. It is enough for those of the cleanup. */
+const INTERRUPTED_REQUEST_MS = 5000;
+
 async function openTarget(options: BackupOptions) {
   const { to, environment = {} } = options;
-  const { place, backup: named } = await openLocation(to, environment, operationContextOf(options));
+  const work = { ...operationContextOf(options), graceMs: INTERRUPTED_REQUEST_MS };
+  const { place, backup: named } = await openLocation(to, environment, work);
   if (named === undefined) return place;
   const action = 'name the folder or bucket that contains it; a new backup gets a name of its own';
   throw new OrdinalError('ORD_BACKUP_NAME', `${to} is the name of a backup`, { action });
@@ -72,10 +77,5 @@ async function openTarget(options: BackupOptions) {
 
 /** Wraps `work` so that each warning is printed only once, even if the backup restarts. */
 function withoutRepeatedWarnings(work: OperationContext): OperationContext {
-  const printed = new Set<string>();
-  const warn = (message: string) => {
-    if (!printed.has(message)) work.warn(message);
-    printed.add(message);
-  };
-  return { ...work, warn };
+  return { ...work, warn: withoutRepeats(work.warn) };
 }

@@ -9,6 +9,7 @@ import { noGnuPrograms, skipWithout } from '../../../cluster/node/runtime/needs-
 import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar-encode.ts';
 import type { TarEntryType } from '../../../core/archive/tar-entry.ts';
+import { type Warning, warningLine } from '../../../core/base/pure/warning.ts';
 import { packScript, type Compression } from '../../../core/volume-copy/archive-scripts.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { formatSums, sha256 } from '../format/backup-format.ts';
@@ -19,7 +20,9 @@ import { extractFiles } from './extract-files.ts';
 
 let root: string;
 let warnings: string[];
-const work = operationContextOf({ warn: (text) => warnings.push(text) });
+const work = operationContextOf({
+  warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
+});
 const sh = (script: string) => execFileSync('sh', ['-c', script], { cwd: root, stdio: 'pipe' });
 const out = (path = '') => join(root, 'out', path);
 const extract = (source: Partial<OpenFilesOptions> = {}) =>

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Compression, DataKind } from '../../../core/volume-copy/archive-scripts.ts';
-import type { ClusterIdentity } from '../plan/cluster-identity.ts';
+import type { ClusterIdentity } from './plan/cluster-identity.ts';
 import type { ResticSnapshot } from './restic-snapshot.ts';
 import type { HistoryBreak, VolumeRecord } from './volume-record.ts';
 

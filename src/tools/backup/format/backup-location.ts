@@ -1,5 +1,6 @@
 // The interface between backups and the location that stores them: a folder, a file, a bucket or
 // a restic repository.
+import { type Warn } from '../../../core/base/pure/warning.ts';
 import { sha256, ignoreDamaged } from './backup-format.ts';
 import type { FileContent } from './content.ts';
 import type { ExternalVolumeStore } from './volume-data.ts';
@@ -22,7 +23,7 @@ export interface BackupLocation {
   /** Does the check of `reuse` in advance. Only places that are cheap to read offer this. */
   checkAhead?(stored: BackupFileReference): Promise<unknown>;
   /** `warn` receives problems that do not stop the backup. */
-  create(backup: string, warn?: (message: string) => void): Promise<BackupDraft>;
+  create(backup: string, warn?: Warn): Promise<BackupDraft>;
   /** Adds or replaces a file of a finished backup that SHA256SUMS does not list. */
   amend(backup: string, file: string, content: Buffer): Promise<void>;
   /**

@@ -4,8 +4,8 @@ import { uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { configMaps, namespaces, serviceAccounts } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { compareClusters } from '../plan/cluster-identity.ts';
 import { sha256, type BackupInfo, type ClusterIdentity } from './backup-format.ts';
+import { compareClusters } from './plan/cluster-identity.ts';
 
 /** What identifies this cluster, as far as the user may read it. */
 export async function readClusterIdentity(

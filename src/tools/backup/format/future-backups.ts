@@ -1,5 +1,6 @@
 // Backups whose names have a time in the future, because a clock was wrong. They must not pass for
 // the newest ones. Pure.
+import { type Warning } from '../../../core/base/pure/warning.ts';
 import type { DescribedBackup } from './backup-description.ts';
 import { isInFuture, timeOfName, backupScopeOf, type BackupInfo } from './backup-format.ts';
 import { clusterOriginOf, recordedIdentity } from './cluster-id.ts';
@@ -42,11 +43,14 @@ export function overtakenBackup(
 }
 
 /** One warning if any of the backups has a time in the future, and otherwise none. */
-export function futureWarnings(names: readonly string[], nowMs: number): string[] {
+export function futureWarnings(names: readonly string[], nowMs: number): Warning[] {
   const future = names.filter((name) => isInFuture(name, nowMs));
   if (future.length === 0) return [];
   const subject = `the backup ${future[0]}${future.length > 1 ? ` and ${future.length - 1} more have` : ' has'}`;
   return [
-    `warning: ${subject} a time in the future; the time here is ${new Date(nowMs).toISOString()}. Such a backup does not count as recent, and retention neither counts nor deletes it; correct the clock that is wrong`,
+    [
+      `warning: ${subject} a time in the future; the time here is ${new Date(nowMs).toISOString()}. Such a backup does not count as recent, and retention neither counts nor deletes it`,
+      'correct the clock that is wrong',
+    ],
   ];
 }

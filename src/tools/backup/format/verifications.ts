@@ -4,9 +4,9 @@ import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { COMMAND_FAILED } from '../plan/failed-command.ts';
 import { ignoreDamaged, isArchived, VERIFICATION_FILE } from './backup-format.ts';
 import type { BackupLocation } from './backup-location.ts';
+import { COMMAND_FAILED } from './plan/failed-command.ts';
 
 export interface Verification {
   /** `shop.web`: the set that was started. A backup may contain several. */

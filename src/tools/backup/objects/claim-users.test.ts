@@ -9,7 +9,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { memberOf } from '../../../core/volume-copy/plan/member.ts';
 import { isRefusalFinal } from '../create/plan/stopping.ts';
-import { refuseUnstoppable } from '../create/stopped/when-to-stop.ts';
+import { refuseUnstoppable } from '../create/stopped/copy-or-stop.ts';
 import { claimUsers } from './claim-users.ts';
 
 const named = (name: string) => ({ namespace: 'shop', name });

@@ -5,10 +5,11 @@ import { controllerOf, isControlledBy, nameOf } from '../../../core/api/meta/obj
 import { isDividedSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
   formatOrdinals,
-  ordinalsIn,
   parseOrdinals,
   rangeContaining,
 } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
+import { recordedRevisions } from '../../../core/api/ordinal/restored-revisions.ts';
 import { ordinalInName } from './set-objects.ts';
 
 /** On each stored revision: the members that have it. */
@@ -23,8 +24,6 @@ export interface MemberRevisions {
   readonly earlier: readonly string[];
 }
 
-export const revisionOfPod = ({ metadata }: Pod) => metadata.labels?.['controller-revision-hash'];
-
 const includes = (list: string | undefined, ordinal: number) =>
   rangeContaining(parseOrdinals(list), ordinal) !== undefined;
 
@@ -37,14 +36,10 @@ export const canKeepRevisions = (set: AnySet) =>
 
 /** The name of each member's revision. The status knows it for the members that have no pod. */
 export function revisionsByOrdinal(set: AnySet, pods: readonly Pod[]): Map<number, string> {
-  const { revision = '', updated, previous = [] } = set.status?.rollout ?? {};
-  const revisions = new Map<number, string>();
-  for (const entry of [...previous, { revision, members: updated }])
-    for (const ordinal of ordinalsIn(parseOrdinals(entry.members)))
-      revisions.set(ordinal, entry.revision);
+  const revisions = recordedRevisions(set.status?.rollout ?? {}, '');
   for (const pod of pods.filter((candidate) => isControlledBy(candidate, set))) {
     const ordinal = ordinalInName(nameOf(pod), nameOf(set));
-    const name = revisionOfPod(pod);
+    const name = revisionOf(pod);
     if (ordinal && name) revisions.set(Number(ordinal), name);
   }
   return revisions;
@@ -80,7 +75,7 @@ export function memberRevisionsIn(
 export function hasRecordedRevision(pod: Pod, live: AnySet, members: MemberRevisions): boolean {
   const ordinal = Number(ordinalInName(nameOf(pod), nameOf(live)));
   const { currentRevision, updateRevision, rollout } = live.status ?? {};
-  const name = revisionOfPod(pod);
+  const name = revisionOf(pod);
   if (includes(members.updated, ordinal)) return name === updateRevision;
   if (includes(members.earlier[0], ordinal)) return !!rollout && name === currentRevision;
   return name !== currentRevision && name !== updateRevision;

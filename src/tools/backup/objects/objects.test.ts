@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Service, StatefulSet } from '../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimGroups } from '../create/snapshots/claim-groups.ts';
-import { restoreSteps } from '../restore/objects/restore-order.ts';
+import { restoreSteps } from '../restore/creation/restore-order.ts';
 import { inNamespace, renameSet } from './renamed-objects.ts';
 import { setObjects } from './set-objects.ts';
 import { isBackedUp, withoutClusterFields } from './stored-objects.ts';

@@ -15,7 +15,7 @@ import {
 import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 import { POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
-import { NAMED_VOLUME_ANNOTATION } from '../plan/own-volume.ts';
+import { NAMED_VOLUME_ANNOTATION } from './plan/own-volume.ts';
 import { ordinalInName } from './set-objects.ts';
 import { withoutAssignedFields } from './stored-objects.ts';
 

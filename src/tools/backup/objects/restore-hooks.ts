@@ -1,18 +1,24 @@
 // Velero's restore hooks, which an application may rely on and which Ordinal does not run. Pure.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isSet } from '../../../core/api/ordinal/any-set.ts';
+import { type Warning } from '../../../core/base/pure/warning.ts';
 import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { titleOf } from './stored-objects.ts';
 
 const RESTORE_HOOK = /^(init|post)\.hook\.restore\.velero\.io\/(command|container-image)$/;
 
 /** A warning for each workload whose pods have such annotations. */
-export function restoreHookWarnings(objects: readonly KubernetesObject[]): string[] {
-  return objects.flatMap((object) => {
+export function restoreHookWarnings(objects: readonly KubernetesObject[]): Warning[] {
+  return objects.flatMap((object): Warning[] => {
     const template = isSet(object) ? object.spec?.template : namedPodTemplatesOf(object)[0]?.[1];
     const keys = Object.keys(template?.metadata?.annotations ?? {});
     const hooks = keys.filter((key) => RESTORE_HOOK.test(key));
     if (hooks.length === 0) return [];
-    return `warning: Ordinal does not run Velero's restore hooks, which ${titleOf(object)} has in ${hooks.join(' and ')}; run their commands yourself after a restore`;
+    return [
+      [
+        `warning: Ordinal does not run Velero's restore hooks, which ${titleOf(object)} has in ${hooks.join(' and ')}`,
+        'run their commands yourself after a restore',
+      ],
+    ];
   });
 }

@@ -6,6 +6,7 @@ import {
   controllerOf,
   controllerReference,
   isControlledBy,
+  isObserved,
   nameOf,
   namespaceOf,
   type KubernetesObject,
@@ -13,18 +14,17 @@ import {
 import { ignoring, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
+import { revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
+import { isBelowPartition, revisionForNewPod } from '../../../core/api/ordinal/update-reach.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { revisionForNewPod } from '../../../statefulset/controller/plan/new-pod.ts';
 import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
-import { isBelowPartition } from '../../../statefulset/controller/plan/rollout/reach.ts';
 import type { BackupInfo, LeftOutItem } from '../format/backup-format.ts';
 import { missingObjects } from '../format/partial.ts';
 import { listPods } from './list-pods.ts';
 import {
   canKeepRevisions,
   memberRevisionsIn,
-  revisionOfPod,
   revisionsByOrdinal,
   withMemberRevisions,
   type MemberRevisions,
@@ -93,9 +93,6 @@ const STALLED_NOTE =
 
 const UNDONE_NOTE =
   'the update was undone, so the set will be restored with the template that its members run';
-
-const isObserved = ({ metadata, status }: AnySet) =>
-  status?.observedGeneration === metadata.generation;
 
 /** The set has given its template up, and its members have returned to the earlier one. */
 export const isUndone = (set: AnySet) =>
@@ -175,7 +172,7 @@ function changesTemplate(set: AnySet, pod: Pod, revisions: readonly ControllerRe
     update: { ...stored, metadata: { name: set.status?.updateRevision } },
   };
   const isHeld = choice && revisionForNewPod(asPlanned(set), Number(ordinal), choice) === stored;
-  const running = revisionOfPod(pod);
+  const running = revisionOf(pod);
   if (stored && (isHeld || isUndone(set))) return running !== nameOf(stored);
   return isUndone(set) || (isObserved(set) && running !== set.status?.updateRevision);
 }

@@ -7,7 +7,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
-import type { SetName } from '../plan/subject.ts';
+import type { SetName } from '../format/plan/subject.ts';
 
 export type { SetName };
 

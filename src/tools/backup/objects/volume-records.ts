@@ -93,7 +93,11 @@ function claimNamesOf(set: AnySet): string[] {
 
 /** Returns a function that finds the group of a PVC, and the applications that it belongs to. */
 function placesIn(namespace: string, near: readonly KubernetesObject[]) {
-  const sets = near.filter(isSet).map((set) => ({ set, active: activeOrdinalsOf(set) }));
+  const sets = near.filter(isSet).map((set) => ({
+    set,
+    active: activeOrdinalsOf(set),
+    names: namedClaims(set.spec?.template ?? {}),
+  }));
   const workloads = near.flatMap((object) =>
     namedPodTemplatesOf(object).map(([, template]) => ({ object, names: namedClaims(template) })),
   );
@@ -102,7 +106,7 @@ function placesIn(namespace: string, near: readonly KubernetesObject[]) {
     const parts = member && memberClaimParts(name, member.set);
     const users = [
       ...(member ? [member.set] : []),
-      ...sets.flatMap(({ set }) => (namedClaims(set.spec?.template ?? {}).has(name) ? set : [])),
+      ...sets.flatMap(({ set, names }) => (names.has(name) ? set : [])),
       ...workloads.flatMap(({ object, names }) => (names.has(name) ? object : [])),
     ];
     return {

@@ -2,6 +2,7 @@
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { type Warn } from '../../../core/base/pure/warning.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
@@ -79,7 +80,7 @@ export interface ReadBackupOptions
   readonly isInspection?: boolean | undefined;
   /** The caller has chosen the backup that it names, and has warned of its breaks. */
   readonly areBreaksReported?: boolean;
-  readonly warn?: ((message: string) => void) | undefined;
+  readonly warn?: Warn | undefined;
 }
 
 /** Parts that are fetched while an earlier one is being sent. Each has at most 16 MiB. */
@@ -267,7 +268,7 @@ export async function latestBackupName(
     candidates.map(({ name }) => name),
     nowMs,
   );
-  for (const warning of times) warn?.(warning);
+  for (const warning of times) warn?.(...warning);
   const subject = scope === 'all' ? undefined : (scope ?? candidates.at(-1)?.info?.set);
   const namespace = options.homeNamespace ?? (subject && namespaceIn(subject));
   const here = client ? await readClusterIdentity(client, namespace) : {};

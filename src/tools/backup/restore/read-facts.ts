@@ -23,14 +23,13 @@ import { setKeyOf } from '../objects/set-name.ts';
 import type { ReadBackup } from '../read/read-backup.ts';
 import { describeRelatedBackups } from '../retention/read-history.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
-import { storedSubject } from './in-place/in-place-plan.ts';
 import { isOnlyOperatedMember } from './in-place/operated-sets.ts';
-import { setOfMember } from './in-place/set-of-member.ts';
 import { selectObjects } from './objects/restore-selection.ts';
-import type { OpenBackup } from './open-backup.ts';
 import { originalsOf } from './plan/copy-record.ts';
 import type { ClaimPair, RestoreFacts } from './plan/decide-restore.ts';
 import type { RestoreRequest } from './plan/restore-request.ts';
+import { storedSubject, type OpenBackup } from './request/open-backup.ts';
+import { setOfMember } from './request/set-of-member.ts';
 
 export async function readFacts(
   client: Client,

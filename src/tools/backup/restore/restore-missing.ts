@@ -11,19 +11,19 @@ import type { ReadBackup } from '../read/read-backup.ts';
 import { markClaimsOfKilledRestore } from './claims/filled-claims.ts';
 import { refuseUnmountedClaims } from './claims/unmounted-claims.ts';
 import { withEarlierCopy } from './copies/earlier-copy.ts';
+import { findMissingObjects } from './creation/missing-objects.ts';
+import { warnOfMissingRelease } from './creation/release-hint.ts';
+import { restoreObjects } from './creation/restore-objects.ts';
+import type { UncheckedResult } from './creation/restore-result.ts';
 import { replaceData } from './in-place/replace-data.ts';
 import { missingMembers } from './in-place/restore-member.ts';
 import { objectsToCreate, withIsolation } from './isolated/isolate-copy.ts';
 import { objectsToRestore } from './isolated/isolated-objects.ts';
-import { findMissingObjects } from './objects/missing-objects.ts';
-import { warnOfMissingRelease } from './objects/release-hint.ts';
-import { restoreObjects } from './objects/restore-objects.ts';
 import type { ObjectToRestore } from './objects/restore-selection.ts';
-import { awaitOperators, readOperatorManagedObjects } from './operators/await-operators.ts';
 import { withOriginals } from './plan/copy-record.ts';
 import { isForCopy, selectionOf, type RestoreDecision } from './plan/decide-restore.ts';
-import type { PreparedRestore } from './prepare-restore.ts';
-import type { UncheckedResult } from './restore-result.ts';
+import type { PreparedRestore } from './prepare/prepare-restore.ts';
+import { awaitOperators, readOperatorManagedObjects } from './waiting/await-operators.ts';
 
 export async function restoreMissing(
   cluster: OpenCluster,

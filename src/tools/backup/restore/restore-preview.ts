@@ -25,26 +25,26 @@ import { CLAIM_SUBJECT } from '../objects/set-name.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import { withExistingClasses, bindingOf } from './claims/restore-class.ts';
 import { findEarlierCopy } from './copies/earlier-copy.ts';
+import { conflictsOf } from './creation/restore-objects.ts';
 import { warnOfEmptyWorkloads } from './in-place/empty-workloads.ts';
 import { subPathsOf } from './in-place/foreign-entries.ts';
 import { checkFreeSpace, oversizeWarningOf } from './in-place/foresee-space.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
 import { missingMembers, planMember } from './in-place/restore-member.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
-import { setOfMember } from './in-place/set-of-member.ts';
 import { planAfterRollout } from './in-place/unsafe-stops.ts';
 import { objectsToCreate } from './isolated/isolate-copy.ts';
 import { collectionOf } from './objects/create-objects.ts';
 import { userAdditionsPatch, differsFromLiveObject } from './objects/existing-objects.ts';
 import { dependsOnMissing } from './objects/object-needs.ts';
-import { conflictsOf } from './objects/restore-objects.ts';
 import type { ObjectToRestore } from './objects/restore-selection.ts';
 import { resolveSubject } from './one-object/named-object.ts';
 import { planObject } from './one-object/restore-object.ts';
 import { prepareForOperators } from './operators/for-operators.ts';
 import { isForCopy, type RestoreDecision } from './plan/decide-restore.ts';
-import type { DecidedRestore } from './restore-command.ts';
-import type { RestoreOptions } from './restore-options.ts';
+import type { DecidedRestore } from './request/restore-command.ts';
+import type { RestoreOptions } from './request/restore-options.ts';
+import { setOfMember } from './request/set-of-member.ts';
 import { planRestore } from './restore.ts';
 
 export interface PreviewedObject {
@@ -63,12 +63,16 @@ export interface RestorePreview {
 
 type Verdict = Pick<PreviewedObject, 'action' | 'remark'>;
 
+/**
+ * A preview ignores `asked.confirm`. The questions of the restore go to `confirm`, if it is given.
+ */
 export async function previewRestore(
   cluster: OpenCluster,
   asked: RestoreOptions,
+  confirm?: RestoreOptions['confirm'],
 ): Promise<RestorePreview> {
   const named = await resolveSubject(cluster, asked);
-  if ('options' in named) return await previewApplication(cluster, named.options);
+  if ('options' in named) return await previewApplication(cluster, { ...named.options, confirm });
   const { wanted, existing } = await planObject(cluster.client, named.stored, asked);
   const { object, caveat = '' } = wanted;
   const verdict: Verdict = existing
@@ -83,11 +87,7 @@ async function previewApplication(
   asked: RestoreOptions,
 ): Promise<RestorePreview> {
   const work = operationContextOf(asked);
-  const { prepared } = await planRestore(
-    cluster,
-    { ...asked, confirm: undefined },
-    { isDryRun: true },
-  );
+  const { prepared } = await planRestore(cluster, asked, { isDryRun: true });
   const { backup, decision } = prepared;
   const {
     extent,

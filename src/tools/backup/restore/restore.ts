@@ -9,21 +9,24 @@ import {
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { assertClaimsStillExist } from './claims/claim-identity.ts';
 import { noteOriginOnVolumes } from './claims/volume-origin.ts';
+import type { RestoreResult, UncheckedResult } from './creation/restore-result.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { restoreMember } from './in-place/restore-member.ts';
-import { setOfMember } from './in-place/set-of-member.ts';
-import { refuseInvalidOptions } from './invalid-options.ts';
+import {
+  checkTerminatingNamespaces,
+  refuseTerminatingNamespace,
+} from './live/terminating-namespace.ts';
 import { resolveSubject } from './one-object/named-object.ts';
 import { restoreObject } from './one-object/restore-object.ts';
 import { decideRestore, type RestoreDecision } from './plan/decide-restore.ts';
 import { requestOf } from './plan/restore-request.ts';
 import { takePrecautions } from './precautions/take-precautions.ts';
-import { fitToTarget, openSource, type PreparedRestore } from './prepare-restore.ts';
+import { fitToTarget, openSource, type PreparedRestore } from './prepare/prepare-restore.ts';
 import { readFacts } from './read-facts.ts';
+import { refuseInvalidOptions } from './request/invalid-options.ts';
+import type { RestoreOptions } from './request/restore-options.ts';
+import { setOfMember } from './request/set-of-member.ts';
 import { restoreMissing } from './restore-missing.ts';
-import type { RestoreOptions } from './restore-options.ts';
-import type { RestoreResult, UncheckedResult } from './restore-result.ts';
-import { checkTerminatingNamespaces, refuseTerminatingNamespace } from './terminating-namespace.ts';
 
 /**
  * Restores all that it can. If anything is left, it reports each object to `warn` and throws

@@ -9,8 +9,8 @@ import {
   backupViewForScope,
 } from '../format/scope-view.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
-import { namespacesWithData } from '../plan/next-namespaces.ts';
 import { historyBreakText, unresolvedBreaks } from './holds.ts';
+import { namespacesWithData } from './next-namespaces.ts';
 import { isSmaller } from './volume-loss.ts';
 
 export interface AgeLimit {

@@ -12,7 +12,7 @@ import type {
   VolumeMeasure,
   VolumeRecord,
 } from '../format/volume-record.ts';
-import { isReleasedFor, hasHeldLongEnough } from './holds.ts';
+import { isReleasedFor, hasHeldLongEnough, isOnlyOfOtherCluster } from './holds.ts';
 import {
   sharesVolumeId,
   hasData,
@@ -67,7 +67,7 @@ export function findHistoryBreaks(history: BackupHistoryInput): HistoryBreak[] {
     ];
     const inherited = baselines
       .flatMap((baseline) => inheritedFrom(baseline, group, history))
-      .filter(({ before }) => canHold.has(before));
+      .filter((one) => canHold.has(one.before) && !turnsOutNeighbour(one, recorded, history));
     const found = [
       ...baselines.flatMap((baseline) => compare(baseline, { group, inherited }, history)),
       ...sinceRestore(group, baselines, history),
@@ -313,6 +313,26 @@ function isOfNeighbour(
   const ofGroup = pairs.map(({ now }) => history.createdMs.get(now.claim) ?? Infinity);
   const times = pairs.length > 0 ? ofGroup : [...history.createdMs.values()];
   return times.some((createdMs) => existedAt(createdMs, name));
+}
+
+/** The other cluster has backed up its volumes since the break, so this one has not replaced it. */
+function turnsOutNeighbour(
+  historyBreak: HistoryBreak,
+  backups: readonly Recorded[],
+  history: BackupHistoryInput,
+): boolean {
+  const { before, after, group } = historyBreak;
+  const theirs = infoOf(before, history);
+  if (!theirs || !isOnlyOfOtherCluster(historyBreak, { all: history.earlier, info: history.info }))
+    return false;
+  const hasSameVolumes = (info: BackupInfo) =>
+    recordsOf(theirs, group).every((old) => info.volumes?.some((now) => sharesVolumeId(now, old)));
+  return backups.some(
+    ({ name, info }) =>
+      name > after &&
+      clusterOriginOf(info, recordedIdentity(theirs)) === 'own' &&
+      hasSameVolumes(info),
+  );
 }
 
 /**

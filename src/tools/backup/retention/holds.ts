@@ -61,6 +61,11 @@ export function isOfOtherCluster({ before }: HistoryBreak, { all, info }: Record
   return !!info && clusterOriginOf(earlier, recordedIdentity(info)) === 'other';
 }
 
+/** Another cluster has had other volumes. Unless this one replaces it, nothing has happened. */
+export const isOnlyOfOtherCluster = (historyBreak: HistoryBreak, recording: Recording) =>
+  isOfOtherCluster(historyBreak, recording) &&
+  historyBreak.losses.every(({ cause }) => cause === 'replaced' || cause === 'gone');
+
 const NOT_KNOWN = 'Ordinal cannot tell whether another cluster had the data of this one';
 
 /** A sentence that says how to get the data back. It recommends no backup of another cluster. */
@@ -182,6 +187,11 @@ export function historyBreakText(
   historyBreak: HistoryBreak,
   all: readonly DescribedBackup[],
 ): string {
+  const { info } = all.findLast((backup) => backup.info?.breaks?.includes(historyBreak)) ?? {};
+  if (isOnlyOfOtherCluster(historyBreak, { all, info })) {
+    const claims = abbreviatedList(historyBreak.losses.map(({ claim }) => claim));
+    return `the backup ${historyBreak.before} of another cluster has data of ${claims} that this cluster has not restored`;
+  }
   const [good = historyBreak.before] = heldFor(historyBreak, all);
   const other = good === historyBreak.before ? '' : `; the last good backup before it is ${good}`;
   return `${volumeLossText(historyBreak)} since the backup ${historyBreak.before}${sizesText(historyBreak, all)}${other}`;

@@ -31,7 +31,7 @@ export async function pruneBackups(
 ) {
   if (backup !== undefined || !(hasRules(options) || place.engine)) {
     const message = 'prune needs a whole folder or bucket, and at least one --keep option';
-    const action = 'for example: ordinal backup prune SOURCE --keep 7 --dry-run';
+    const action = 'for example: `ordinal backup prune SOURCE --keep 7 --dry-run`';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const names = selectedNames(await place.list(), options);
@@ -40,7 +40,7 @@ export async function pruneBackups(
   const done: BackupInfo[] = [];
   const described = hasRules(options) ? await describeBackups(place, names) : [];
   const nowMs = systemClock.now();
-  for (const warning of futureWarnings(names, nowMs)) work.warn(warning);
+  for (const warning of futureWarnings(names, nowMs)) work.warn(...warning);
   const good = described.filter(
     (candidate) =>
       !isInFuture(candidate.name, nowMs) &&

@@ -57,9 +57,7 @@ export function folderLocation(root: string, nowMs: () => number): BackupLocatio
    * link changes the ctime of the parts that both backups share.
    */
   const keepingStamps = async (removed: string, remove: () => Promise<void>) => {
-    const last = (await place.list()).findLast(
-      (name) => backupScopeOf(name) === backupScopeOf(removed),
-    );
+    const last = await lastBackupOf(root, backupScopeOf(removed));
     if (last === undefined) return await remove();
     const folder = join(root, last);
     const valid = await withCurrentStamps(folder, await checksOf(last), (old, now) => old === now);
@@ -99,6 +97,16 @@ export function folderLocation(root: string, nowMs: () => number): BackupLocatio
     },
   };
   return place;
+}
+
+/** Unlike `list`, it does not look into the folder of every backup. */
+async function lastBackupOf(root: string, scope: string): Promise<string | undefined> {
+  const names = (await readdir(root)).filter((name) => name.endsWith(scope)).toSorted();
+  for (const name of names.toReversed()) {
+    const isOfScope = isBackupName(name) && backupScopeOf(name) === scope;
+    if (isOfScope && (await exists(join(root, name, SUMS_FILE)))) return name;
+  }
+  return undefined;
 }
 
 interface DraftOptions {

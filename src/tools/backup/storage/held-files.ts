@@ -4,6 +4,7 @@
 import { constants, copyFile, link, readdir, rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { exists } from '../../../core/base/path-exists.ts';
+import { type Warn } from '../../../core/base/pure/warning.ts';
 import { AMENDED_FILES, isBackupName } from '../format/backup-format.ts';
 import { readIntact, type BackupLocation } from '../format/backup-location.ts';
 import { besidePathOf, fileLocation } from './file-location.ts';
@@ -18,7 +19,7 @@ export function fileLocationWithHolds(path: string, nowMs: () => number): Backup
   };
   const placeOf = async (backup: string) =>
     (await exists(pathOf(backup))) ? heldLocation(backup) : main;
-  const preserve = async (backup: string, warn?: (message: string) => void) => {
+  const preserve = async (backup: string, warn?: Warn) => {
     if (await exists(pathOf(backup))) return;
     await link(path, pathOf(backup)).catch(async () => {
       // The file system has no hard links.

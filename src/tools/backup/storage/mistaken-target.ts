@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
+import { type Warn } from '../../../core/base/pure/warning.ts';
 import { looksLikeObject } from '../plan/backup-arguments.ts';
 import { isRemote } from './open-location.ts';
 
@@ -27,7 +28,7 @@ function refusal(target: string, likeness: string, advice: string): OrdinalError
   });
 }
 
-export function refuseRemoteTarget(target: string, warn: (message: string) => void): void {
+export function refuseRemoteTarget(target: string, warn: Warn): void {
   if (isRemote(target) || !REMOTE.test(target) || LOCAL.test(target)) return;
   if (existsSync(target))
     return warn(`${target} is a folder on this machine, not a remote location`);

@@ -31,7 +31,7 @@ export interface OpenedLocation {
 export async function openLocation(
   words: string,
   environment: Environment,
-  work?: OperationContext,
+  work?: OperationContext & Pick<OutageOptions, 'graceMs'>,
 ): Promise<OpenedLocation> {
   if (words.startsWith('s3:')) return await openBucket(words, environment, work);
   if (isRestic(words)) {

@@ -268,7 +268,10 @@ async function remove(
       .get({ name: volumeName })
       .catch(ignoring(isNotFoundOrForbidden));
     if (volume?.spec?.persistentVolumeReclaimPolicy === 'Retain') {
-      warn(`PersistentVolume ${volumeName} has the reclaim policy Retain; delete it and its data`);
+      warn(
+        `PersistentVolume ${volumeName} has the reclaim policy Retain`,
+        `delete it and its data`,
+      );
     }
   }
   if (kind.kind === persistentVolumeClaims.kind) {

@@ -16,6 +16,7 @@ import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/snapshots/retained-copies.ts';
 import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
 import { deleteUnexaminedClaim, cleanupContextOf } from '../restore/claims/new-volumes.ts';
+import { restoreObjects } from '../restore/creation/restore-objects.ts';
 import type { GatedObjects } from '../restore/isolated/gated-objects.ts';
 import {
   isolate,
@@ -25,7 +26,6 @@ import {
 } from '../restore/isolated/isolation.ts';
 import { withStartGate } from '../restore/isolated/start-gate.ts';
 import { isolationLeakOf, trialCopy } from '../restore/isolated/trial-copy.ts';
-import { restoreObjects } from '../restore/objects/restore-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { refuseExistingVolumes, withProvisioningClasses } from './fresh-volumes.ts';
 import { observeCopy, type RestoredCopy } from './observe-copy.ts';

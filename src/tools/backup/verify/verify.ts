@@ -28,11 +28,15 @@ import { knownObjectsOf } from '../objects/known-objects.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
 import type { ReadBackup } from '../read/read-backup.ts';
-import { missingProbeCaveat } from '../restore/await-working.ts';
 import { adaptToClusterStorage } from '../restore/claims/fit-storage.ts';
 import { copiedSetsOf } from '../restore/copies/copy-risks.ts';
 import { selectObjects } from '../restore/objects/restore-selection.ts';
-import { openBackup, warnOfLeftOut, type OpenBackupOptions } from '../restore/open-backup.ts';
+import {
+  openBackup,
+  warnOfLeftOut,
+  type OpenBackupOptions,
+} from '../restore/request/open-backup.ts';
+import { missingProbeCaveat } from '../restore/waiting/await-working.ts';
 import { removeExpiredBackups } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';

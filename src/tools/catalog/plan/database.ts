@@ -41,6 +41,8 @@ export interface Database {
   /** How `ordinal check` writes to it. */
   readonly protocol?: Protocol;
   readonly logSigns?: readonly LogPattern[];
+  /** What usually fills its volume, and the files that must not be deleted to get space. */
+  readonly space?: { readonly filledBy: string; readonly neverDelete: string };
   /** The operators whose behaviour is known. */
   readonly operators?: readonly Operator[];
   /** Matches `KIND.GROUP` of the custom resources of other operators. */
@@ -133,6 +135,8 @@ export interface DataFileLayout {
   readonly sources?: Partial<Record<ImageFamily, readonly [repository: string, file: string]>>;
   /** The volume that the official image declares for the data files. See also vendor-volumes.ts. */
   readonly volume?: PathByVersion;
+  /** The official image does not start as root, so it cannot take over a directory of root. */
+  readonly startsAsUser?: true;
   /** The other volumes that it declares for data. */
   readonly otherVolumes?: readonly string[];
   /** The default of a server whose settings give it another role. Bitnami's scripts ignore it. */
@@ -287,7 +291,9 @@ export interface Protocol {
 /** A message in the log of a server that does not start or serve. */
 export interface LogPattern {
   readonly sign: RegExp;
-  readonly cause: 'version' | 'owner' | 'mode' | 'quorum' | 'membership';
+  readonly cause: 'version' | 'owner' | 'mode' | 'quorum' | 'membership' | 'quota' | 'damage';
+  /** Matches a later line which shows that the trouble has passed, as in a healthy start. */
+  readonly endedBy?: RegExp;
   /** Absent: the usual advice for the cause. */
   readonly advice?: string;
   /** In `ordinal check`, the cause is only possible after one of these faults. */

@@ -5,6 +5,7 @@ import { namespacedName, namespaceOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
+import { type Warn, warningLine } from '../../../core/base/pure/warning.ts';
 import { deleteClaim } from '../../../core/volume-guard/guard.ts';
 import { backup } from '../../backup/create/backup.ts';
 import { restore } from '../../backup/restore/restore.ts';
@@ -21,7 +22,8 @@ export const backUpAndRestore: Fault = async (run, { begin }) => {
   const open = { ...cluster, namespace: 'default' };
   const place = join(cluster.folder, 'backup');
   const warnings: string[] = [];
-  const work = { signal, environment, warn: (message: string) => void warnings.push(message) };
+  const warn: Warn = (...warning) => void warnings.push(warningLine(...warning));
+  const work = { signal, environment, warn };
   // Without the sandbox, a helper pod cannot read a volume.
   const isMachineLimit = await runsPlainProcesses(run.client);
   const incomplete = async (problem: string) =>

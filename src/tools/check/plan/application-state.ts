@@ -7,12 +7,14 @@ import {
 } from '../../../core/api/meta/conditions.ts';
 import {
   controllerOf,
+  isObserved,
   isTerminating,
   nameOf,
   uidOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { hasUpdatedAllInReach } from '../../../core/api/ordinal/update-reach.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf, isUp } from '../../../core/workload/plan/working-pods.ts';
 import {
@@ -89,11 +91,9 @@ function groupWaits({ object, members, replicas, controller }: PodGroup): string
 }
 
 function isRolledOut(controller: AnySet | Deployment, replicas: number): boolean {
-  const { metadata, status } = controller;
-  const strategy = isSet(controller) ? (controller as AnySet).spec?.updateStrategy : undefined;
-  const kept = strategy?.type === 'OnDelete' ? Infinity : (strategy?.rollingUpdate?.partition ?? 0);
-  const isObserved = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-  return isObserved && (status?.updatedReplicas ?? 0) >= replicas - kept;
+  if (!isObserved(controller)) return false;
+  if (isSet(controller)) return hasUpdatedAllInReach(controller as AnySet);
+  return (controller.status?.updatedReplicas ?? 0) >= replicas;
 }
 
 function ownerWaits(owner: Owner): string[] {

@@ -4,8 +4,8 @@ import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { kubectl } from '../../explain/plan/command.ts';
 import { makeReason } from '../../explain/plan/reason.ts';
 import { commandText } from '../../explain/written.ts';
+import type { DashboardAction } from '../action-protocol.ts';
 import { refOf } from '../cluster/workloads.ts';
-import type { DashboardAction } from '../protocol.ts';
 import { yamlOf } from '../views/revision-views.ts';
 import { workloadOf } from '../views/workloads.fixture.ts';
 import { jobOfAction } from './job-of-action.ts';
@@ -28,6 +28,14 @@ function jobOf(object: KubernetesObject, action: Omit<DashboardAction, 'target'>
     reasons,
     findClaim: () => undefined,
     formatCommand: commandText,
+    selectedPods: () => [
+      {
+        ...pod,
+        spec: { containers: [{ name: 'c', ports: [{ name: 'web', containerPort: 8080 }] }] },
+      },
+    ],
+    templates: () => [],
+    wasNeverReady: () => false,
   };
   const { commands, note } = jobOfAction({ ...action, target: refOf(object) }, situation);
   return { lines: commands.map(commandText), note };
@@ -52,10 +60,13 @@ test('giving a member empty volumes deletes its PVCs before its pod', () => {
   ]);
 });
 
-test('a path is passed as one argument, and never as an option', () => {
-  expect(jobOf(set, { type: 'backup', value: "-it's here" }).lines).toEqual([
-    `ordinal backup './-it'\\''s here' ordinalset/db -n shop`,
-  ]);
+test.each([
+  ['None', 'pod/db-1 -n shop :8080'],
+  ['10.0.0.1', 'service/db -n shop :80'],
+])('a Service with the cluster IP %s is forwarded to its target port', (clusterIP, words) => {
+  const spec = { clusterIP, ports: [{ port: 80, targetPort: 'web' }] };
+  const service = { apiVersion: 'v1', kind: 'Service', metadata: set.metadata, spec };
+  expect(jobOf(service, { type: 'forward', value: '80' }).lines.join()).toContain(words);
 });
 
 test('a suggested command runs only if it is still recommended, needs no terminal and loses no data', () => {
@@ -73,7 +84,6 @@ const older = before.replace('generation: 1', 'generation: 0');
 test.each<[KubernetesObject, Omit<DashboardAction, 'target'>, string]>([
   [set, { type: 'scale', value: '-1' }, 'whole number'],
   [set, { type: 'undo' }, 'no earlier revision'],
-  [set, { type: 'restore', value: 'b/', other: 'db' }, 'a different name'],
   [set, { type: 'edit', value: before, other: before }, 'Nothing has changed'],
   [set, { type: 'edit', value: `${older}x: 1`, other: older }, 'changed in the meantime'],
   [claim, { type: 'grow', value: '1000Mi' }, 'cannot shrink'],

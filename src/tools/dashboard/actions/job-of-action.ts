@@ -1,5 +1,10 @@
 // Builds the commands for each dashboard button. Pure: it sends no request and runs nothing.
-import type { Deployment, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import type {
+  Deployment,
+  PersistentVolumeClaim,
+  Pod,
+  Service,
+} from '../../../core/api/generated/types.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import {
   isJsonObject,
@@ -17,15 +22,11 @@ import {
   breakageNames,
 } from '../../../core/api/ordinal/breakage.ts';
 import { claimNames } from '../../../core/api/ordinal/members.ts';
+import { ordinalOf } from '../../../core/api/ordinal/pod-identity.ts';
 import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
-import { ordinalOf } from '../../../statefulset/controller/plan/identity.ts';
-import {
-  previousRevision,
-  restartPatch,
-  undoPatch,
-  type SetPatch,
-} from '../../../statefulset/rollout/plan/rollout-changes.ts';
+import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
+import { restartPatch, type SetPatch } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import {
   kubectl,
   plainKubectl,
@@ -33,18 +34,17 @@ import {
   type Command,
 } from '../../explain/plan/command.ts';
 import type { Reason } from '../../explain/plan/reason.ts';
+import type { DashboardAction, ActionType } from '../action-protocol.ts';
 import { amountOf } from '../cluster/usage-history.ts';
-import type { Workload } from '../cluster/workloads.ts';
-import type { DashboardAction, ActionType } from '../protocol.ts';
 import { canRun } from '../views/diagnosis.ts';
-import { revisionsOf, yamlOf } from '../views/revision-views.ts';
+import { yamlOf } from '../views/revision-views.ts';
 import { snapshotProblem } from '../views/snapshot-rows.ts';
-import type { Invocation, ActionJob } from './job.ts';
+import { demand, type Invocation, type ActionJob } from './job.ts';
+import { undoJob, type UndoContext } from './undo-job.ts';
 
-export interface ActionContext {
-  readonly object: KubernetesObject;
-  /** The workload that is the object or owns it. */
-  readonly workload: Workload | undefined;
+export interface ActionContext extends UndoContext {
+  /** The pods that a Service selects. */
+  readonly selectedPods: () => readonly Pod[];
   /** A PVC in the object's namespace. */
   readonly findClaim: (name: string) => PersistentVolumeClaim | undefined;
   /** What the object waits for now. */
@@ -62,10 +62,6 @@ export function jobOfAction(
   const make = Object.hasOwn(MAKERS, type) ? MAKERS[type] : undefined;
   if (!make) throw new Error(`${type} is not an action that can be run.`);
   return make(situation, type === 'edit' ? value : value.trim(), other);
-}
-
-function demand(holds: unknown, sentence: string): asserts holds {
-  if (!holds) throw new Error(sentence);
 }
 
 const NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
@@ -112,32 +108,19 @@ const restart: Maker = ({ object, workload }, value) => {
   };
 };
 
-/**
- * Rolls back to the revision whose number is `value`, or to the previous revision if `value` is
- * empty.
- */
-const undo: Maker = ({ object, workload }, value) => {
-  const note = 'The pods get the earlier template, as in an update. The data is not rolled back.';
-  const words = ['rollout', 'undo', ...objectArguments(object)];
-  if (!workload?.set) return { commands: [plainKubectl(...words)], note };
-  const revisions = revisionsOf(workload.set, workload.facts);
-  const wanted =
-    value === ''
-      ? previousRevision(workload.set, revisions)
-      : revisions.find(({ revision }) => `${revision}` === value);
-  demand(wanted, 'It has no earlier revision.');
-  const request = { object, patch: undoPatch(workload.set, wanted), done: 'rolled back' };
-  const command =
-    object.kind === 'OrdinalSet'
-      ? patchSet(object, request.patch)
-      : { ...plainKubectl(...words, `--to-revision=${wanted.revision}`), request };
-  return { commands: [command], note };
-};
+const deletePod = (object: KubernetesObject): Invocation => ({
+  ...kubectl('delete', object, '--wait=false'),
+  request: { object, done: 'deleted' },
+});
+
+const create = (manifest: object): Invocation => ({
+  ...plainKubectl('create', '-f', '-'),
+  stdin: yamlOf(manifest),
+  request: { object: manifest as KubernetesObject, isNew: true, done: 'created' },
+});
 
 const replace: Maker = ({ object, workload }) => ({
-  commands: [
-    { ...kubectl('delete', object, '--wait=false'), request: { object, done: 'deleted' } },
-  ],
+  commands: [deletePod(object)],
   note: workload?.set
     ? 'The pod is recreated with the same name and the same PVCs.'
     : workload?.ref.kind === 'Pod'
@@ -152,7 +135,7 @@ const renew: Maker = ({ object, workload }) => {
   return {
     commands: [
       plainKubectl('delete', ...discarded(words, CONFIRMED), '--wait=false'),
-      kubectl('delete', object, '--wait=false'),
+      deletePod(object),
     ],
     note:
       `The data on ${claims.join(', ')} is permanently lost. ` +
@@ -174,7 +157,7 @@ const grow: Maker = ({ object }, value) => {
 
 const snapshot: Maker = ({ object }, value) => {
   demand(NAME.test(value), NAME_RULE);
-  const stdin = yamlOf({
+  const command = create({
     apiVersion: 'snapshot.storage.k8s.io/v1',
     kind: 'VolumeSnapshot',
     metadata: { name: value, namespace: namespaceOf(object) },
@@ -182,7 +165,7 @@ const snapshot: Maker = ({ object }, value) => {
   });
   const note =
     'The snapshot captures the current contents of the volume, and is stored in the cluster.';
-  return { commands: [{ ...plainKubectl('create', '-f', '-'), stdin }], note };
+  return { commands: [command], note };
 };
 
 const restoreSnapshot: Maker = ({ object, findClaim }, value) => {
@@ -194,7 +177,7 @@ const restoreSnapshot: Maker = ({ object, findClaim }, value) => {
   const source = findClaim(spec.source.persistentVolumeClaimName ?? '')?.spec;
   const storage = status?.restoreSize ?? source?.resources?.requests?.['storage'];
   demand(storage, 'The snapshot does not report its size.');
-  const stdin = yamlOf({
+  const command = create({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name: value, namespace: namespaceOf(object) },
@@ -213,7 +196,7 @@ const restoreSnapshot: Maker = ({ object, findClaim }, value) => {
   const note =
     'No existing PVC is changed. Keep the snapshot until the new PVC is bound, ' +
     'which may happen only when a pod uses it.';
-  return { commands: [{ ...plainKubectl('create', '-f', '-'), stdin }], note };
+  return { commands: [command], note };
 };
 
 const DISCARD_NOTES: Readonly<Record<string, string>> = {
@@ -222,30 +205,6 @@ const DISCARD_NOTES: Readonly<Record<string, string>> = {
   PersistentVolumeClaim:
     'Unless the reclaim policy of its volume is Retain, the data is permanently lost.',
   VolumeSnapshot: 'Unless its deletion policy is Retain, the snapshot is permanently lost.',
-};
-
-function placeOf(value: string): string {
-  demand(value !== '', 'Enter a file, a directory, or s3://bucket/prefix.');
-  demand(!value.startsWith('~'), 'Enter the full path, because ~ is not expanded here.');
-  return value.startsWith('-') ? `./${value}` : value;
-}
-
-const backup: Maker = ({ object }, value) => ({
-  commands: [ordinal('backup', placeOf(value), ...objectArguments(object))],
-  note:
-    'The backup contains the set, its related objects and the data of its PVCs. A ' +
-    'relative path starts in the directory where the dashboard was started.',
-});
-
-const restore: Maker = ({ object }, value, other) => {
-  demand(NAME.test(other), NAME_RULE);
-  demand(other !== nameOf(object), 'The copy needs a different name from the set.');
-  return {
-    commands: [ordinal('restore', placeOf(value), ...objectArguments(object), '--new-name', other)],
-    note:
-      'This creates a second set with the data of the latest ' +
-      `backup. ${nameOf(object)} is not changed.`,
-  };
 };
 
 const breakIt: Maker = ({ object }, value) => {
@@ -292,30 +251,44 @@ const advice: Maker = ({ reasons, formatCommand }, value) => {
   return { commands: step.commands.filter(isMeant), note: step.how.replace(/:$/, '') };
 };
 
-const forward: Maker = ({ object }, value) => {
+const forward: Maker = ({ object, selectedPods }, value) => {
   demand(
     /^[1-9]\d{0,4}$/.test(value) && Number(value) < 65_536,
     'A port must be between 1 and 65535.',
   );
+  const isHeadless = object.kind === 'Service' && (object as Service).spec?.clusterIP === 'None';
+  const { to, port } = isHeadless
+    ? endpointOf(object as Service, Number(value), selectedPods())
+    : { to: object, port: value };
   return {
-    commands: [kubectl('port-forward', object, `:${value}`, '--address=127.0.0.1')],
+    commands: [kubectl('port-forward', to, `:${port}`, '--address=127.0.0.1')],
     note:
       'Any program on this machine can reach the port until you ' +
       'stop the forwarding or the dashboard.',
   };
 };
 
+/** kubectl ignores the `targetPort` of a headless Service, so one of its pods is named instead. */
+function endpointOf({ spec }: Service, port: number, pods: readonly Pod[]) {
+  const to = pods.find(isRunningReady) ?? pods[0];
+  demand(to, 'The Service has no pod.');
+  const { targetPort = port } = spec?.ports?.find((one) => one.port === port) ?? {};
+  if (typeof targetPort !== 'string') return { to, port: targetPort };
+  const ports = (to.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
+  const named = ports.find(({ name }) => name === targetPort);
+  demand(named, `The pod ${nameOf(to)} has no port with the name ${targetPort}.`);
+  return { to, port: named.containerPort };
+}
+
 const MAKERS: Partial<Record<ActionType, Maker>> = {
   scale,
   restart,
-  undo,
+  undo: undoJob,
   replace,
   renew,
   grow,
   snapshot,
   restoreSnapshot,
-  backup,
-  restore,
   edit,
   advice,
   forward,

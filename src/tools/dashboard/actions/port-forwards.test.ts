@@ -12,7 +12,7 @@ function forwardWith(run: ProgramRunner['run']) {
 
 test('a port forward is listed as soon as kubectl prints its port, and until it is stopped', async () => {
   const { forwards, opening } = forwardWith(async (_command, { onOutput, signal }) => {
-    for (const piece of ['Forwarding from 127.0.0.1:41', '234 -> 80\n']) onOutput(piece);
+    for (const piece of ['Forwarding from 127.0.0.1:41', '234 -> 80\n']) onOutput(piece, 'stdout');
     await once(signal, 'abort');
   });
   const { url } = await opening;
@@ -25,7 +25,7 @@ test('a port forward is stopped when its pod is gone', async () => {
   let isStopped = () => false;
   const { forwards, opening } = forwardWith(async (_command, { onOutput, signal }) => {
     isStopped = () => signal.aborted;
-    onOutput('Forwarding from 127.0.0.1:41234 -> 80\n');
+    onOutput('Forwarding from 127.0.0.1:41234 -> 80\n', 'stdout');
     await once(signal, 'abort');
   });
   await opening;
@@ -36,6 +36,22 @@ test('a port forward is stopped when its pod is gone', async () => {
 });
 
 test("a failed port forward reports kubectl's error message", async () => {
-  const { opening } = forwardWith(async (_command, { onOutput }) => onOutput('pod not found\n'));
+  const { opening } = forwardWith(async (_command, { onOutput }) =>
+    onOutput('pod not found\n', 'stderr'),
+  );
   await expect(opening).rejects.toThrow('pod not found');
+});
+
+test('a port forward that fails after it has opened stays listed with the reason', async () => {
+  const { forwards, opening } = forwardWith(async (_command, { onOutput }) => {
+    onOutput('Forwarding from 127.0.0.1:41234 -> 80\n', 'stdout');
+    onOutput('Handling connection for 41234\n', 'stdout');
+    onOutput('connection refused', 'stderr');
+  });
+  const { url } = await opening;
+  await expect
+    .poll(() => forwards.list())
+    .toMatchObject([{ hasEnded: true, problem: 'connection refused' }]);
+  forwards.stop(url);
+  expect(forwards.list()).toEqual([]);
 });

@@ -1,9 +1,20 @@
 // Ports of pods and Services on this machine, each a long-running `kubectl port-forward`.
-import type { PortForward, Ref } from '../protocol.ts';
-import type { Invocation, ProgramRunner } from './job.ts';
+import type { PortForward } from '../action-protocol.ts';
+import type { Ref } from '../protocol.ts';
+import type { Invocation, ProgramRunner, RunOptions } from './job.ts';
 
+interface Entry {
+  view: PortForward;
+  readonly stopping: AbortController;
+  readonly pods: Set<string>;
+}
+
+/** Only the end of kubectl's errors is kept, because each connection may add one. */
+const PROBLEM_LENGTH_MAX = 1000;
+
+/** A forwarding that has failed stays listed with its reason, until the user stops it. */
 export class PortForwards {
-  readonly #open = new Map<PortForward, { stopping: AbortController; pods: Set<string> }>();
+  readonly #open = new Set<Entry>();
   readonly #programs: ProgramRunner;
   readonly #signal: AbortSignal;
   readonly #onChange: () => void;
@@ -15,7 +26,7 @@ export class PortForwards {
   }
 
   list(): PortForward[] {
-    return [...this.#open.keys()];
+    return [...this.#open].map(({ view }) => view);
   }
 
   /** Resolves when the port is open, and throws kubectl's error otherwise. */
@@ -27,29 +38,41 @@ export class PortForwards {
     const stopping = new AbortController();
     const signal = AbortSignal.any([stopping.signal, this.#signal]);
     return new Promise((resolve, reject) => {
-      let forward: PortForward | undefined;
+      let entry: Entry | undefined;
       let said = '';
-      const onOutput = (text: string) => {
-        if (forward) return;
+      const onOutput: RunOptions['onOutput'] = (text, stream) => {
+        if (entry) {
+          const problem = `${entry.view.problem ?? ''}${text}`.slice(-PROBLEM_LENGTH_MAX);
+          return stream === 'stderr' ? this.#update(entry, { problem }) : undefined;
+        }
         said += text;
         const address = /Forwarding from (127\.0\.0\.1:\d+) /.exec(said)?.[1];
         if (address === undefined) return;
-        forward = { ...target, url: `http://${address}/` };
-        this.#open.set(forward, { stopping, pods: new Set(podUids) });
+        entry = {
+          view: { ...target, url: `http://${address}/` },
+          stopping,
+          pods: new Set(podUids),
+        };
+        this.#open.add(entry);
         this.#onChange();
-        resolve(forward);
+        resolve(entry.view);
       };
       const onEnd = () => {
-        if (forward) this.#open.delete(forward);
-        this.#onChange();
-        reject(new Error(said.trim() || 'kubectl has exited'));
+        if (!entry) return reject(new Error(said.trim() || 'kubectl has exited'));
+        this.#update(entry, {
+          hasEnded: true,
+          problem: entry.view.problem ?? 'kubectl has exited.',
+        });
       };
       this.#programs.run(command, { onOutput, signal }).then(onEnd, onEnd);
     });
   }
 
   stop(url: string): void {
-    for (const [forward, { stopping }] of this.#open) if (forward.url === url) stopping.abort();
+    for (const entry of this.#open) {
+      if (entry.view.url === url && this.#open.delete(entry)) entry.stopping.abort();
+    }
+    this.#onChange();
   }
 
   /**
@@ -57,7 +80,15 @@ export class PortForwards {
    * when the next connection fails.
    */
   forgetPod(uid: string): void {
-    for (const { stopping, pods } of this.#open.values())
-      if (pods.delete(uid) && pods.size === 0) stopping.abort();
+    for (const entry of this.#open) {
+      if (!entry.pods.delete(uid) || entry.pods.size > 0 || entry.view.hasEnded) continue;
+      this.#update(entry, { problem: 'Its pod was deleted.' });
+      entry.stopping.abort();
+    }
+  }
+
+  #update(entry: Entry, change: Partial<PortForward>): void {
+    entry.view = { ...entry.view, ...change };
+    this.#onChange();
   }
 }

@@ -11,7 +11,7 @@ import { monotonicMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { namesResource } from '../../../core/client/object-words.ts';
 import type { Command } from '../../explain/plan/command.ts';
-import type { DashboardAction } from '../protocol.ts';
+import type { DashboardAction } from '../action-protocol.ts';
 
 export type RequiredPermission = ResourceAttributes;
 
@@ -51,6 +51,8 @@ export function requiredPermissions(
     case 'restoreSnapshot':
       return [on(persistentVolumeClaims, 'create')];
     case 'backup':
+    case 'restoreInPlace':
+    case 'undoRestore':
       return volumePod;
     case 'restore':
       return [...volumePod, ...(own ? [on(own, 'create')] : [])];
@@ -60,6 +62,7 @@ export function requiredPermissions(
       return [on(pods, 'create', { subresource: 'portforward' })];
     case 'logs':
       return [on(pods, 'get', { subresource: 'log' })];
+    case 'restoreMissing':
     case 'apply':
     case 'advice':
       return [];

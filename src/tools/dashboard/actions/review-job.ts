@@ -1,42 +1,103 @@
-// Passes the commands of a button through the reviews of `apply`, `scale` and `delete`.
-import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+// Passes the commands of a button through the reviews of `apply`, `scale`, `delete` and
+// `restore`.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { errorMessage } from '../../../core/base/errors.ts';
 import { namesResource } from '../../../core/client/object-words.ts';
-import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import {
-  revisionHistoryOf,
-  previousRevision,
   restartPatch,
   resumePatch,
-  undoPatch,
   withPatch,
   type SetPatch,
 } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import { reviewChange, reviewScaling } from '../../apply/review-change.ts';
-import type { WriteStep } from '../../explain/written.ts';
+import { objectMessageText, risksOf } from '../../apply/review.ts';
 import type { DataReview } from '../../objects/review-data.ts';
 import { reviewDeletion } from '../../objects/review-deletion.ts';
+import type { ActionPreview } from '../action-protocol.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
-import { asSet } from '../cluster/workloads.ts';
-import type { ActionJob, Invocation } from './job.ts';
+import { refOf } from '../cluster/workloads.ts';
+import type { ActionTools } from './action-tools.ts';
+import type { ActionJob, Invocation, RunOptions } from './job.ts';
+import { reviewManifests } from './review-manifests.ts';
+import { undoOfSet } from './undo-job.ts';
 
-interface Tools {
-  readonly state: ClusterState;
-  readonly cluster: OpenCluster;
-  readonly write: WriteStep;
+type JobReview = Pick<ActionPreview, 'losses' | 'warnings' | 'doubts' | 'plan'> & {
+  readonly refusal?: string;
+};
+
+export interface Watching {
+  /** Ends a dry run. */
+  readonly signal: AbortSignal;
+  /** Gets the warnings so far, because a dry run may wait, as for a rollout to end. */
+  readonly onWarnings?: (warnings: readonly string[]) => void;
 }
 
-export interface JobReview {
-  /** What the user has to confirm. */
-  readonly losses: readonly string[];
-  readonly warnings: readonly string[];
-}
-
-export async function reviewJob({ commands }: ActionJob, tools: Tools): Promise<JobReview> {
+/** Changes nothing. */
+export async function reviewJob(
+  job: ActionJob,
+  tools: ActionTools,
+  watching: Watching,
+): Promise<JobReview> {
+  const { commands, warnings = [] } = job;
+  const [first] = commands;
+  if (first?.args[0] === 'restore') return await dryRun(commands, tools, watching);
+  if (first?.args[0] === 'apply') {
+    const { review, refusals } = await reviewManifests(first.stdin ?? '', tools);
+    const refusal = refusals.length > 0 && { refusal: refusals.join('\n') };
+    return {
+      losses: risksOf(review),
+      warnings: review.warnings.map(objectMessageText),
+      ...refusal,
+    };
+  }
   const reviews = await Promise.all(commands.map((command) => reviewCommand(command, tools)));
   return {
     losses: reviews.flatMap((review) => review?.risks ?? []),
-    warnings: reviews.flatMap((review) => [...(review?.warnings ?? []), ...keptText(review)]),
+    warnings: [
+      ...warnings,
+      ...reviews.flatMap((review) => [...(review?.warnings ?? []), ...keptText(review)]),
+    ],
+  };
+}
+
+/** The restore's own preview, with the questions that it would ask. */
+async function dryRun(
+  commands: readonly Invocation[],
+  { programs }: ActionTools,
+  watching: Watching,
+): Promise<JobReview> {
+  const printed = { stdout: '', stderr: '' };
+  const asked = { losses: new Set<string>(), doubts: new Set<string>() };
+  const options: RunOptions = {
+    signal: watching.signal,
+    onOutput(text, stream) {
+      printed[stream] += text;
+      if (stream === 'stderr') watching.onWarnings?.(messages());
+    },
+    confirm(question) {
+      for (const part of ['losses', 'doubts'] as const)
+        for (const text of question[part]) asked[part].add(text);
+      return true;
+    },
+  };
+  const messages = () =>
+    printed.stderr
+      .split(/^ordinal: (?:warning: )?/m)
+      .map((text) => text.trim())
+      .filter(Boolean);
+  try {
+    for (const command of commands)
+      await programs.run({ ...command, args: [...command.args, '--dry-run'] }, options);
+  } catch (error) {
+    const warnings = messages();
+    return { losses: [], refusal: warnings.pop() ?? errorMessage(error), warnings };
+  }
+  return {
+    losses: [...asked.losses],
+    doubts: [...asked.doubts],
+    warnings: messages(),
+    plan: printed.stdout,
   };
 }
 
@@ -50,7 +111,7 @@ function keptText(review: DataReview | undefined): string[] {
 /** Undefined for a command that changes no workload and deletes nothing. */
 async function reviewCommand(
   command: Invocation,
-  { state, cluster, write }: Tools,
+  { state, cluster, write }: ActionTools,
 ): Promise<(DataReview & { warnings?: readonly string[] }) | undefined> {
   const [verb] = command.args;
   const objects = command.request ? [command.request.object] : objectsOf(command, state);
@@ -59,13 +120,13 @@ async function reviewCommand(
   if (!live) return undefined;
   if (verb === 'delete') return reviewDeletion(cluster, objects, { orphans: false });
   const { spec } = live as AnySet;
-  if (!spec?.template) return undefined;
+  if (!spec?.template && !command.request?.patch) return undefined;
   if (verb === 'scale') {
-    const from = spec.replicas ?? 1;
+    const from = spec?.replicas ?? 1;
     const to = Number(optionOf(command, '--replicas'));
     return reviewScaling(cluster, [{ object: live, from, to }], options);
   }
-  const patch = command.request?.patch ?? patchOf(command, live, state);
+  const patch = command.request?.patch ?? command.effect ?? patchOf(command, live, state);
   return patch && reviewChange(cluster, { live, wanted: withPatch(live, patch) }, options);
 }
 
@@ -99,15 +160,11 @@ function patchOf(
     return { type, body: JSON.parse(optionOf(command, '-p') ?? '{}') as object };
   }
   if (verb !== 'rollout' || !/^(undo|restart|resume)$/.test(action ?? '')) return undefined;
-  const set = asSet(live);
-  if (set && action === 'resume') return resumePatch(set);
-  const history = set
-    ? revisionHistoryOf(set, state.cache.kinds.revisions.list(namespaceOf(set)))
-    : [];
-  const number = optionOf(command, '--to-revision');
-  const revision = number
-    ? history.find((candidate) => `${candidate.revision}` === number)
-    : set && previousRevision(set, history);
+  const workload = state.workload(refOf(live));
+  if (workload?.set && action === 'resume') return resumePatch(workload.set);
+  const number = Number(optionOf(command, '--to-revision')) || undefined;
   // For other kinds, it matters only that their pods are replaced.
-  return set && revision && action === 'undo' ? undoPatch(set, revision) : restartPatch('review');
+  return workload?.set && action === 'undo'
+    ? undoOfSet(workload, number).patch
+    : restartPatch('review');
 }

@@ -8,6 +8,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import * as other from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import * as builtin from '../../../core/api/resources.ts';
@@ -16,7 +17,6 @@ import { sleep } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { unlessAborted } from '../../../core/client/abort.ts';
 import { plannerOptions } from '../../../statefulset/controller/engine-options.ts';
-import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { readServerFacts, type ServerFacts } from '../../explain/read-facts.ts';
 import type { Ref } from '../protocol.ts';
 import { WatchedKind, type WatchOptions } from './watched-kind.ts';

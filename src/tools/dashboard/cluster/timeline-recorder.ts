@@ -3,9 +3,9 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { controllerOf, isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import type { TimelinePhase, Ref, TimelineEntry } from '../protocol.ts';
 
 const SCENES_MAX = 200;

@@ -24,7 +24,11 @@ test.each([
   const cache = {
     synced() {},
     changed: () => summaries.length === 0 && stopping.abort(),
-    kinds: { nodes: { list: () => [{ metadata }] }, claims: { lister: { get: () => claim } } },
+    kinds: {
+      pods: {},
+      nodes: { list: () => [{ metadata }] },
+      claims: { lister: { get: () => claim } },
+    },
   };
   const client = { transport: { request: async () => summaries.shift() } };
   const clock = {

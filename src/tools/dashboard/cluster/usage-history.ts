@@ -94,7 +94,9 @@ export class UsageHistory implements Usage {
 
   async #askNode(name: string, note: Note): Promise<NodeSummary> {
     const summary = await readNodeSummary(this.#tools.client, name, AbortSignal.timeout(PERIOD_MS));
+    const { namespace } = this.#tools.cache.kinds.pods;
     for (const { podRef, cpu, memory } of summary.pods ?? []) {
+      if (namespace !== undefined && podRef.namespace !== namespace) continue;
       const key = `${podRef.namespace}/${podRef.name}`;
       const nanoCores = cpu?.usageNanoCores;
       note('cpu', key, nanoCores === undefined ? undefined : Number(nanoCores) / 1e9);

@@ -1,6 +1,6 @@
 // The WebSocket to the dashboard's backend. When it is lost it is reopened, and open views resume.
 import { signal } from '@preact/signals';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { PageMessage, ProcessMessage, TopicName, Topics } from '../protocol.ts';
 import { runAfterDelay } from './browser/browser-clock.ts';
 import { chosenContext } from './navigation.ts';
@@ -24,6 +24,8 @@ const RETRY_MS = 1000;
 const LOST = 'The connection to Ordinal is lost.';
 
 export const isConnected = signal(true);
+/** The dashboard's process has said that it ends. Another one would not admit this page. */
+export const hasStopped = signal(false);
 
 const topics = new Map<number, { name: TopicName; params: unknown; listener: Listener<unknown> }>();
 let lastId = 0;
@@ -39,13 +41,14 @@ function connect(): WebSocket {
   };
   next.onmessage = ({ data }: MessageEvent<string>) => {
     const message = JSON.parse(data) as ProcessMessage;
-    if ('end' in message) end(message.id, message.error);
+    if ('isStopping' in message) hasStopped.value = true;
+    else if ('end' in message) end(message.id, message.error);
     else topics.get(message.id)?.listener.data(message.data);
   };
   next.onclose = () => {
     isConnected.value = false;
     for (const [id, { name }] of topics) if (NOT_REPEATED.includes(name)) end(id, LOST);
-    runAfterDelay(RETRY_MS, () => (socket = connect()));
+    if (!hasStopped.value) runAfterDelay(RETRY_MS, () => (socket = connect()));
   };
   return next;
 }
@@ -75,6 +78,14 @@ export function subscribeToTopic<Name extends TopicName>(
       if (topics.delete(id)) send({ id, close: true });
     },
   };
+}
+
+/** Like `useTopic`, for a topic without parameters that takes input. */
+export function useTopicWithInput<Name extends 'forwards' | 'jobs'>(name: Name) {
+  const [data, setData] = useState<Data<Name>>();
+  const topic = useMemo(() => subscribeToTopic(name, {}, { data: setData }), [name]);
+  useEffect(() => () => topic.close(), [topic]);
+  return { data, input: (input: Topics[Name]['input']) => topic.input(input) };
 }
 
 export interface TopicState<Of> {

@@ -1,14 +1,22 @@
 // The global keyboard shortcuts.
 import { signal } from '@preact/signals';
 import { navigate } from './navigation.ts';
+import { savedPosition } from './scroll-memory.ts';
 import { switchTheme } from './theme.ts';
 
 export const showsHelp = signal(false);
 
 function step(by: number): void {
   const stops = [...document.querySelectorAll<HTMLElement>('[data-stop]')];
-  const at = stops.findIndex((stop) => stop === document.activeElement);
-  stops[at < 0 ? 0 : at + by]?.focus();
+  const isInSight = (stop: HTMLElement) => {
+    const { top, bottom } = stop.getBoundingClientRect();
+    return bottom > 0 && top < innerHeight;
+  };
+  const opened = stops.find(
+    (stop) => stop.getAttribute('href') === savedPosition().stop && isInSight(stop),
+  );
+  const from = stops.find((stop) => stop === document.activeElement) ?? opened;
+  (from ? stops[stops.indexOf(from) + by] : (stops.find(isInSight) ?? stops[0]))?.focus();
 }
 
 export const KEYS: readonly (readonly [key: string, does: string, act: () => void])[] = [
@@ -17,6 +25,8 @@ export const KEYS: readonly (readonly [key: string, does: string, act: () => voi
   ['k', 'Previous set or member', () => step(-1)],
   ['a', 'All sets', () => navigate('')],
   ['v', 'Volumes', () => navigate('volumes')],
+  ['b', 'Backups', () => navigate('backups')],
+  ['u', 'Audit', () => navigate('audit')],
   ['s', 'Services', () => navigate('services')],
   ['n', 'Nodes', () => navigate('nodes')],
   ['p', 'Plan a manifest', () => navigate('plan')],

@@ -1,10 +1,19 @@
 // The dashboard's entry point: the page layout and its routing.
 import { render } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { ClusterView } from '../protocol.ts';
-import { isConnected, useTopic } from './connection.ts';
+import { BackupsPage } from './backups/backups-page.tsx';
+import { JobList } from './backups/job-list.tsx';
+import { hasStopped, isConnected, useTopic } from './connection.ts';
 import { KEYS, onKey, showsHelp } from './keys.ts';
-import { navigate, linkTo, currentRoute, searchQuery } from './navigation.ts';
+import {
+  changeDetails,
+  chosenNamespace,
+  navigate,
+  linkTo,
+  currentRoute,
+  searchQuery,
+} from './navigation.ts';
 import { AuditPage } from './overview/audit-page.tsx';
 import { NodesPage } from './overview/nodes-page.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
@@ -16,6 +25,7 @@ import { lazyComponent } from './parts/lazy-component.tsx';
 import { Modal } from './parts/modal.tsx';
 import { ContextPicker, NamespacePicker } from './parts/pickers.tsx';
 import { PlanPage } from './plan/plan-page.tsx';
+import { rememberPositions, restorePosition } from './scroll-memory.ts';
 import { switchTheme, theme } from './theme.ts';
 import { WorkloadPage } from './workload/workload-page.tsx';
 
@@ -25,6 +35,7 @@ const PAGES = {
   learn: 'Lesson',
   '': 'Sets',
   volumes: 'Volumes',
+  backups: 'Backups',
   audit: 'Audit',
   services: 'Services',
   nodes: 'Nodes',
@@ -41,17 +52,17 @@ function App() {
   }, [title, cluster?.context]);
   useEffect(() => {
     if (document.activeElement?.id === 'search' && first === '') return;
-    searchQuery.value = '';
     main.current?.focus({ preventScroll: true });
-    scrollTo(0, 0);
   }, [first, namespace, name]);
+  useLayoutEffect(restorePosition, [first, namespace, name, chosenNamespace.value]);
   return (
     <>
       <Header cluster={cluster} />
       <main ref={main} tabIndex={-1}>
         <Troubles cluster={cluster} />
         <PortForwardList />
-        {cluster?.unavailable === undefined && <Page />}
+        <JobList />
+        {cluster?.unavailable === undefined && <Page cluster={cluster} />}
         <ActionDialog />
       </main>
       {showsHelp.value && <Help />}
@@ -59,11 +70,14 @@ function App() {
   );
 }
 
-function Page() {
+function Page({ cluster }: { cluster: ClusterView | undefined }) {
   const [kind = '', namespace = '', name, tab] = currentRoute.value;
   if (kind === 'learn') return <LearnPage />;
   if (kind === 'volumes') return <VolumesPage />;
-  if (kind === 'audit') return <AuditPage />;
+  if (kind === 'backups')
+    return <BackupsPage namespace={cluster?.namespace ?? chosenNamespace.value} />;
+  if (kind === 'audit')
+    return <AuditPage isReachable={isConnected.value && cluster?.lost === undefined} />;
   if (kind === 'services') return <ServicesPage />;
   if (kind === 'nodes') return <NodesPage />;
   if (kind === 'plan') return <PlanPage key={currentRoute.value.join('/')} />;
@@ -79,11 +93,12 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
   const [first = ''] = currentRoute.value;
   if (first === 'learn') lessonLink = linkTo(...currentRoute.value);
   const onInput = (text: string) => {
-    if (!['', 'volumes', 'services', 'nodes'].includes(first)) navigate('');
-    searchQuery.value = text;
+    if (!['', 'volumes', 'audit', 'services', 'nodes'].includes(first)) navigate('');
+    changeDetails({ search: text });
+    scrollTo(0, 0);
   };
   const onKeyDown = ({ key }: KeyboardEvent) => {
-    if (key === 'Enter') document.querySelector<HTMLElement>('[data-stop]')?.click();
+    if (key === 'Enter') document.querySelector<HTMLElement>('a[data-stop]')?.click();
     if (key === 'Escape') document.querySelector('main')?.focus();
   };
   return (
@@ -128,12 +143,19 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
 }
 
 function Troubles({ cluster }: { cluster: ClusterView | undefined }) {
-  const again = 'What you see may be out of date. The dashboard reconnects automatically.';
+  const stale = 'What you see may be out of date.';
+  if (hasStopped.value) {
+    return (
+      <p class="banner bad" role="alert">
+        <b>Ordinal has stopped.</b> {stale} Start it again, and open the new link.
+      </p>
+    );
+  }
   if (!isConnected.value) {
     return (
       <p class="banner bad" role="alert">
-        <b>The connection to Ordinal is lost.</b> {again} If you have stopped Ordinal, start it
-        again and open the new link.
+        <b>The connection to Ordinal is lost.</b> {stale} If Ordinal has ended, start it again and
+        open the new link. If it still runs, this page keeps trying to reach it.
       </p>
     );
   }
@@ -148,7 +170,8 @@ function Troubles({ cluster }: { cluster: ClusterView | undefined }) {
   if (cluster?.lost !== undefined) {
     return (
       <p class="banner bad" role="alert">
-        <b>The cluster is unreachable:</b> {cluster.lost}. {again}
+        <b>The cluster is unreachable:</b> {cluster.lost}. {stale} The dashboard reconnects when the
+        context {cluster.context} works again.
       </p>
     );
   }
@@ -183,6 +206,7 @@ function Help() {
 }
 
 addEventListener('keydown', onKey);
+rememberPositions();
 const frame = document.querySelector('#app') ?? document.body;
 frame.replaceChildren();
 render(<App />, frame);

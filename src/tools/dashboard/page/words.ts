@@ -19,20 +19,6 @@ export function largerSize(bytes: number): string {
 export const coresText = (cores: number): string =>
   cores >= 1 ? `${Number(cores.toFixed(1))}` : `${Number((cores * 1000).toPrecision(2))}m`;
 
-const UNITS = [
-  ['day', 86_400_000],
-  ['hour', 3_600_000],
-  ['min', 60_000],
-  ['s', 1000],
-] as const;
-
-/** `45 s`, `3 min`, `12 days`. */
-export function durationText(ms: number): string {
-  const [unit, size] = UNITS.find(([, one]) => ms >= one) ?? ['s', 1000];
-  const count = Math.max(Math.floor(ms / size), 0);
-  return size > 60_000 ? countWithNoun(count, unit) : `${count} ${unit}`;
-}
-
 export const countWithNoun = (count: number, noun: string): string =>
   `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 

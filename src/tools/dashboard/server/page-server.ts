@@ -12,6 +12,8 @@ export interface PageServerOptions {
   /** 0 picks a free port. */
   readonly port: number;
   readonly random: Random;
+  /** Whether Enter in the terminal prints a new link. */
+  readonly takesEnter: boolean;
   /** A file of the page, compressed with gzip. */
   readonly readFile: (name: string) => Buffer | undefined;
 }
@@ -98,7 +100,10 @@ function answer(
   const token = new URLSearchParams(query).get('token');
   const cookie = token === null ? undefined : gate.redeem(token);
   if (cookie === undefined && !gate.knows(headers)) {
-    const again = 'Each link works once; press Enter in the terminal to get a new one.';
+    const remedy = options.takesEnter
+      ? 'press Enter in the terminal'
+      : 'stop Ordinal and start it again';
+    const again = `Each link works once; ${remedy} to get a new one.`;
     return refuse(401, `Open the link that Ordinal has printed in your terminal. ${again}`);
   }
   if (token !== null || !path.startsWith(gate.path)) {

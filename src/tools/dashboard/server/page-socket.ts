@@ -2,7 +2,7 @@
 // them apart.
 import { setMaxListeners } from 'node:events';
 import { WebSocketServer, type WebSocket } from 'ws';
-import { errorMessage } from '../../../core/base/errors.ts';
+import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { PageMessage, ProcessMessage } from '../protocol.ts';
 import type { Channel, Handlers } from '../topics/topic.ts';
 import type { OnSocket } from './page-server.ts';
@@ -20,18 +20,45 @@ type AnyHandler = (params: unknown, channel: Channel<unknown, unknown>) => Promi
  */
 const MESSAGE_BYTES_MAX = 16 * 2 ** 20;
 
-/** `handlersOf` gets the context that the page has asked for, if any, and must not throw. */
+export interface Pages {
+  readonly onSocket: OnSocket;
+  /** Makes the pages of a context connect again, and so get its new handlers. */
+  reconnect(context: string): void;
+  /** Tells all pages that the dashboard stops, so that they do not wait for it. */
+  dismiss(): void;
+}
+
+/**
+ * `handlersOf` gets the context that the page has asked for, or else `first`. It must not throw.
+ */
 export function servePages(
-  handlersOf: (context: string | undefined) => Promise<Partial<Handlers>>,
-): OnSocket {
+  first: string,
+  handlersOf: (context: string) => Promise<Partial<Handlers>>,
+): Pages {
   const sockets = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES_MAX });
-  return (request, socket, head) => {
-    const context = new URLSearchParams(request.url?.split('?')[1]).get('context') ?? undefined;
-    void handlersOf(context).then((handlers) =>
-      sockets.handleUpgrade(request, socket, head, (page) => servePage(page, handlers)),
-    );
+  const contexts = new WeakMap<WebSocket, string>();
+  return {
+    onSocket(request, socket, head) {
+      const context = new URLSearchParams(request.url?.split('?')[1]).get('context') ?? first;
+      void handlersOf(context).then((handlers) =>
+        sockets.handleUpgrade(request, socket, head, (page) => {
+          contexts.set(page, context);
+          servePage(page, handlers);
+        }),
+      );
+    },
+    reconnect(context) {
+      for (const page of sockets.clients) if (contexts.get(page) === context) page.close();
+    },
+    dismiss() {
+      const message: ProcessMessage = { isStopping: true };
+      for (const page of sockets.clients) page.send(JSON.stringify(message));
+    },
   };
 }
+
+const remedyOf = (error: unknown) =>
+  error instanceof OrdinalError && error.action !== undefined ? ` (${error.action})` : '';
 
 function servePage(socket: WebSocket, handlers: Partial<Handlers>): void {
   const topics = new Map<number, Open>();
@@ -53,7 +80,7 @@ function servePage(socket: WebSocket, handlers: Partial<Handlers>): void {
       });
       await send({ id, end: true });
     } catch (error) {
-      await send({ id, end: true, error: errorMessage(error) });
+      await send({ id, end: true, error: errorMessage(error) + remedyOf(error) });
     }
     topic.closing.abort();
     if (topics.get(id) === topic) topics.delete(id);

@@ -1,6 +1,5 @@
 // The topics that change a cluster, and those that preview such a change.
 import type { Service } from '../../../core/api/generated/types.ts';
-import { changedFields } from '../../../core/api/meta/changed-fields.ts';
 import {
   nameOf,
   namespaceOf,
@@ -11,23 +10,13 @@ import {
 import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
 import { pods } from '../../../core/api/resources.ts';
-import { errorMessage } from '../../../core/base/errors.ts';
+import { sleep } from '../../../core/base/clock.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
-import { objectsOf } from '../../../core/client/manifest-objects.ts';
-import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { scaleObject } from '../../../core/client/scale-object.ts';
-import { reviewChange } from '../../apply/review-change.ts';
-import { inOrderOfApply, reviewApply } from '../../apply/review.ts';
-import type { Forecast } from '../../explain/forecast.ts';
-import { explainObject } from '../../explain/plan/explain-any.ts';
-import type { WriteStep } from '../../explain/written.ts';
-import { editedFields, jobOfAction } from '../actions/job-of-action.ts';
-import {
-  type ActionJob,
-  type DirectRequest,
-  type Invocation,
-  type ProgramRunner,
-} from '../actions/job.ts';
+import type { ActionPreview, DashboardAction, RunEvent } from '../action-protocol.ts';
+import type { ActionTools } from '../actions/action-tools.ts';
+import { jobInCluster, objectOf } from '../actions/job-in-cluster.ts';
+import type { ActionJob, DirectRequest, RunOptions } from '../actions/job.ts';
 import { PortForwards } from '../actions/port-forwards.ts';
 import {
   requiredPermissions,
@@ -35,34 +24,20 @@ import {
   permissionsForAdvice,
   type RequiredPermission,
 } from '../actions/required-permissions.ts';
-import { reviewJob } from '../actions/review-job.ts';
+import { reviewJob, type Watching } from '../actions/review-job.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
-import { factsIn, workloadRefOf } from '../cluster/workloads.ts';
-import type { DashboardAction, Ref } from '../protocol.ts';
-import { diagnose } from '../views/diagnosis.ts';
-import { plannedObject } from '../views/planned-object.ts';
+import type { Ref } from '../protocol.ts';
 import { yamlOf } from '../views/revision-views.ts';
 import { selectedPods } from '../views/service-rows.ts';
-import { sendOnChange, type Handlers } from './topic.ts';
+import { sendOnChange, type Channel, type Handlers } from './topic.ts';
 
-export interface ActionTools {
-  readonly state: ClusterState;
-  readonly cluster: OpenCluster;
-  /** The user has named the namespace: manifests without one go there. */
-  readonly isOneNamespace: boolean;
-  readonly programs: ProgramRunner;
-  readonly write: WriteStep;
-  /**
-   * The signal of the dashboard's process, not of a page, so that a backup continues when its page
-   * is closed.
-   */
-  readonly signal: AbortSignal;
-}
+/** A dry run is a process, so it waits until the user has stopped typing. */
+const DRY_RUN_AFTER_MS = 250;
 
-type Names = 'yaml' | 'check' | 'refusal' | 'preview' | 'run' | 'forwards';
+type Names = 'yaml' | 'refusal' | 'preview' | 'run' | 'forwards';
 
 export function actionTopics(tools: ActionTools): Handlers<Names> {
-  const { state, cluster, programs, signal } = tools;
+  const { state, cluster, programs, signal, jobs } = tools;
   const rights = new PermissionChecker({ client: cluster.client, clock: state.clock });
   const forwards = new PortForwards(programs, { signal, onChange: () => state.cache.changed() });
   state.cache.kinds.pods.listen(({ object, isGone }) => {
@@ -70,7 +45,7 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   });
   const refusalOf = async (action: DashboardAction) =>
     (action.type === 'break' && !state.cache.server.isOrdinal ? NOT_OURS : undefined) ??
-    (needsKubectl(action) ? programs.missing('kubectl') : undefined) ??
+    missingProgram(action, tools) ??
     (await rights.refusal(needsOf(action, tools)));
   return {
     async yaml({ asManifest, ...ref }, channel) {
@@ -78,28 +53,38 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
       const object = objectOf(state, ref);
       await channel.send(yamlOf(asManifest ? manifestOf(object) : object));
     },
-    async check(action, channel) {
-      const check = action.type === 'edit' ? checkEdit : checkManifests;
-      await channel.send((await check(action, tools)).map(plannedObject));
-    },
     refusal: async (action, channel) => channel.send((await refusalOf(action)) ?? null),
     async preview(action, channel) {
-      const job = jobOf(action, tools);
-      const commands = job.commands.map((command) => programs.text(command));
-      const review = await reviewJob(job, tools);
-      const refusal = await refusalOf(action);
-      await channel.send({ commands, note: job.note, ...review, refusal });
+      const job = jobInCluster(action, tools);
+      if (job.background) await sleep(state.clock, DRY_RUN_AFTER_MS, channel.signal);
+      const pending = {
+        commands: [],
+        note: job.note,
+        losses: [],
+        refusal: undefined,
+        isPending: true,
+      };
+      const onWarnings = (warnings: readonly string[]) =>
+        void channel.send({ ...pending, warnings });
+      const preview = await previewOf(job, tools, { signal: channel.signal, onWarnings });
+      await channel.send({ ...preview, refusal: (await refusalOf(action)) ?? preview.refusal });
     },
     async run(action, channel) {
-      const onOutput = (text: string) => void channel.send(text);
-      for (const command of await confirmedCommands(action, tools)) {
-        if (action.type === 'forward') {
-          const target = { ...action.target, port: Number(action.value) };
-          const { url } = await forwards.open(target, command, podsBehind(state, target));
-          onOutput(url);
-        } else if (command.request) onOutput(await send(command.request, tools));
-        else await programs.run(command, { onOutput, signal });
+      const job = await confirmedJob(action, tools, channel);
+      const onOutput = (output: string) => void channel.send({ output });
+      if (job.background) {
+        const id = jobs.start(job.background, (options) =>
+          runJob(job, action, { ...options, tools }),
+        );
+        return await channel.send({ job: id });
       }
+      if (action.type !== 'forward') {
+        const onUnconfirmed = (unconfirmed: string[]) => void channel.send({ unconfirmed });
+        return await runJob(job, action, { tools, signal, onOutput, onUnconfirmed });
+      }
+      const target = { ...action.target, port: Number(action.value) };
+      for (const command of job.commands)
+        onOutput((await forwards.open(target, command, podsBehind(state, target))).url);
     },
     forwards(_, channel) {
       channel.onInput(({ stop }) => forwards.stop(stop));
@@ -108,32 +93,88 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   };
 }
 
-/** The cluster may have changed since the preview, so the commands are reviewed again. */
-async function confirmedCommands(
+async function previewOf(
+  job: ActionJob,
+  tools: ActionTools,
+  watching: Watching,
+): Promise<ActionPreview> {
+  const { note, diff } = job;
+  const commands = job.commands.map((command) => tools.programs.text(command));
+  return {
+    commands,
+    note,
+    ...(diff && { diff }),
+    refusal: undefined,
+    ...(await reviewJob(job, tools, watching)),
+  };
+}
+
+const notAmong = (confirmed: readonly string[] = [], texts: readonly string[]) =>
+  texts.filter((text) => !confirmed.includes(text));
+
+const lossError = (losses: readonly string[]) =>
+  new Error(`Nothing was changed, because data could be lost: ${losses.join('. ')}`);
+
+/** The cluster may have changed since the preview, so the job is reviewed again. */
+async function confirmedJob(
   action: DashboardAction,
   tools: ActionTools,
-): Promise<Invocation[]> {
-  const job = jobOf(action, tools);
-  const { losses } = await reviewJob(job, tools);
-  const unconfirmed = losses.filter((loss) => !action.confirmed?.includes(loss));
-  if (unconfirmed.length > 0)
-    throw new Error(`Nothing was changed, because data could be lost: ${unconfirmed.join('. ')}`);
-  // Ordinal's own commands would ask again.
-  return job.commands.map((invocation) =>
-    losses.length > 0 && invocation.program === 'ordinal'
-      ? { ...invocation, args: [...invocation.args, '--allow-data-loss'] }
-      : invocation,
-  );
+  channel: Channel<RunEvent>,
+): Promise<ActionJob> {
+  const job = jobInCluster(action, tools);
+  const { losses, doubts = [], commands, plan, refusal } = await previewOf(job, tools, channel);
+  if (refusal !== undefined) throw new Error(refusal);
+  const { confirmed, shown = { commands, plan } } = action;
+  const unconfirmed = notAmong(confirmed, losses);
+  const isAsShown = shown.plan === plan && shown.commands.join('\n') === commands.join('\n');
+  if (isAsShown && notAmong(confirmed, [...losses, ...doubts]).length === 0) return job;
+  await channel.send({ unconfirmed });
+  if (unconfirmed.length > 0) throw lossError(unconfirmed);
+  throw new Error('Nothing was changed, because the preview was out of date. Read it again.');
+}
+
+interface Running extends RunOptions {
+  readonly tools: ActionTools;
+  readonly onUnconfirmed?: (losses: string[]) => void;
+}
+
+/** Our own commands review the change once more, and get a yes only for what was confirmed. */
+async function runJob(
+  job: ActionJob,
+  { confirmed }: DashboardAction,
+  running: Running,
+): Promise<void> {
+  const { tools, onUnconfirmed, ...options } = running;
+  let unconfirmed: string[] = [];
+  const confirm: RunOptions['confirm'] = ({ losses, doubts }) => {
+    unconfirmed = notAmong(confirmed, [...losses, ...doubts]);
+    if (unconfirmed.length > 0) onUnconfirmed?.(unconfirmed);
+    return unconfirmed.length === 0;
+  };
+  try {
+    for (const command of job.commands) {
+      if (command.request) options.onOutput(await send(command.request, tools), 'stdout');
+      else await tools.programs.run(command, { ...options, confirm });
+    }
+  } catch (error) {
+    throw unconfirmed.length > 0 ? lossError(unconfirmed) : error;
+  }
 }
 
 const NOT_OURS = 'Faults can be injected only into clusters started with ordinal up.';
 
-/** The actions that do not need kubectl. */
-const BY_OURSELVES =
-  /^(apply|backup|restore|break|mend|shell|logs|scale|restart|replace|edit|grow)$/;
-
-const needsKubectl = ({ type, target }: DashboardAction) =>
-  type === 'undo' ? !/^(Stateful|Ordinal)Set$/.test(target.kind) : !BY_OURSELVES.test(type);
+/** Any other action sends its request itself, or has a command of ours. */
+function missingProgram(action: DashboardAction, tools: ActionTools): string | undefined {
+  const { type, target } = action;
+  const { programs } = tools;
+  if (type === 'advice')
+    return jobInCluster(action, tools)
+      .commands.map((command) => programs.missing(command))
+      .find(Boolean);
+  const needsKubectl =
+    type === 'forward' || (type === 'undo' && !/^(Stateful|Ordinal)Set$/.test(target.kind));
+  return needsKubectl ? programs.missing({ program: 'kubectl', args: [] }) : undefined;
+}
 
 /** Resolves with the line that reports the change. Throws StatusError. */
 async function send(request: DirectRequest, { state, cluster }: ActionTools): Promise<string> {
@@ -142,7 +183,8 @@ async function send(request: DirectRequest, { state, cluster }: ActionTools): Pr
   if (!resource) throw new Error(`A ${object.kind} cannot be changed here.`);
   const name = { namespace: namespaceOf(object), name: nameOf(object) };
   const { client } = cluster;
-  if (replicas !== undefined) await scaleObject(client.resource(resource), name, replicas);
+  if (request.isNew) await client.resource(resource).create(object);
+  else if (replicas !== undefined) await scaleObject(client.resource(resource), name, replicas);
   else if (patch) {
     const path = resourcePath(resource, name);
     const contentType = `application/${patch.type}-patch+json`;
@@ -161,15 +203,9 @@ function needsOf(action: DashboardAction, tools: ActionTools): RequiredPermissio
   if (action.type !== 'advice')
     return requiredPermissions(action, cache.kindOf(action.target.kind)?.resource);
   const resources = cache.all.map(({ resource }) => resource);
-  return jobOf(action, tools).commands.flatMap((command) =>
+  return jobInCluster(action, tools).commands.flatMap((command) =>
     permissionsForAdvice(command, resources),
   );
-}
-
-function objectOf({ cache }: ClusterState, ref: Ref): KubernetesObject {
-  const object = cache.find(ref);
-  if (!object) throw new Error(`${ref.kind} ${ref.name} no longer exists.`);
-  return object;
 }
 
 /** The UIDs of the pods that kubectl may pick for the port-forward. */
@@ -177,83 +213,6 @@ function podsBehind(state: ClusterState, ref: Ref): string[] {
   const object = objectOf(state, ref);
   if (ref.kind !== 'Service') return [uidOf(object)];
   return selectedPods(object as Service, state.cache.kinds.pods.list(ref.namespace)).map(uidOf);
-}
-
-function jobOf(
-  action: DashboardAction,
-  { state, cluster, programs, isOneNamespace }: ActionTools,
-): ActionJob {
-  if (action.type === 'apply') {
-    const place = isOneNamespace ? ['-n', cluster.namespace] : [];
-    const stdin = cleaned(action.value);
-    const isConfirmed = action.other === 'loses data';
-    const args = ['apply', ...place, '-f', '-', ...(isConfirmed ? ['--allow-data-loss'] : [])];
-    return { commands: [{ program: 'ordinal', args, stdin }], note: '' };
-  }
-  const object = objectOf(state, action.target);
-  const ref = action.type === 'advice' ? action.target : workloadRefOf(state.cache, object);
-  const formatCommand = (command: ActionJob['commands'][number]) => programs.text(command);
-  const workload = state.workload(ref);
-  const reasons = () =>
-    workload
-      ? diagnose(workload).findings.map(({ reason }) => reason)
-      : (explainObject(object, factsIn(state.cache, ref.namespace, state.circumstances()))?.waits ??
-        []);
-  const findClaim = (name: string) =>
-    state.cache.kinds.claims.lister.get({ namespace: action.target.namespace, name });
-  return jobOfAction(action, { object, workload, findClaim, reasons, formatCommand });
-}
-
-const cleaned = (text = '') => text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
-
-async function checkManifests({ value }: DashboardAction, tools: ActionTools): Promise<Forecast[]> {
-  const { cluster, state, write } = tools;
-  const manifests = objectsOf(cleaned(value), 'the manifest');
-  if (manifests.length === 0) throw new Error('There is no object in the manifest.');
-  const options = { clock: state.clock, writeStep: write };
-  const { forecasts, refused, losses, unchecked } = await reviewApply(
-    cluster,
-    inOrderOfApply(manifests),
-    options,
-  );
-  return forecasts.map((one, index): Forecast => {
-    const refusal = refused.find(({ forecast }) => forecast === one)?.reason;
-    if (refusal !== undefined) return { ...one, change: 'refused', refusal };
-    // A loss that is about no object of the manifests is shown with the first one.
-    const indexOf = (label: string) =>
-      forecasts.findIndex(({ object }) => object.toLowerCase() === label);
-    const own = [...losses, ...unchecked].filter(
-      ({ object }) => Math.max(indexOf(object), 0) === index,
-    );
-    return { ...one, losses: own.map(({ message }) => message) };
-  });
-}
-
-/** Dry-runs exactly the patch that would be sent. */
-async function checkEdit(action: DashboardAction, tools: ActionTools): Promise<Forecast[]> {
-  const { state, cluster, write } = tools;
-  const { target, value = '', other = '' } = action;
-  const live = objectOf(state, target);
-  const body = editedFields(live, { before: other, after: value });
-  const resource = state.cache.kindOf(target.kind)?.resource;
-  const known = { object: `${target.kind}/${target.name}`, namespace: target.namespace };
-  let wanted: KubernetesObject;
-  try {
-    wanted = (await cluster.client.transport.request({
-      method: 'PATCH',
-      path: resource ? resourcePath(resource, target) : '',
-      query: { dryRun: 'All', fieldValidation: 'Strict' },
-      contentType: 'application/merge-patch+json',
-      body,
-    })) as unknown as KubernetesObject;
-  } catch (error) {
-    return [{ ...known, change: 'refused', fields: [], refusal: errorMessage(error) }];
-  }
-  const options = { clock: state.clock, writeStep: write, facts: state.workload(target)?.facts };
-  const { forecasts, risks } = await reviewChange(cluster, { live, wanted }, options);
-  const [forecast = { ...known, change: 'update', fields: changedFields(live, wanted) }] =
-    forecasts;
-  return [{ ...forecast, losses: risks }];
 }
 
 /** The live object without its server-set fields. The last applied manifest may be out of date. */

@@ -1,9 +1,10 @@
-import { expect, test } from 'vitest';
-import type { Pod } from '../../../core/api/generated/types.ts';
+import { setImmediate } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import type { ContainerStatus, Pod } from '../../../core/api/generated/types.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import type { ReadLogOptions } from '../../../core/client/pod-streams.ts';
-import type { LogLine } from '../protocol.ts';
-import { streamLogs } from './log-stream.ts';
+import type { LogBatch, LogLine } from '../protocol.ts';
+import { streamLogs, type LogSources } from './log-stream.ts';
 
 const pod: Pod = {
   apiVersion: 'v1',
@@ -34,7 +35,7 @@ test('an interrupted log stream resumes without duplicate lines, in UTC and with
   };
   const lines: LogLine[] = [];
   const streaming = streamLogs(
-    { clock, read, onChange: () => () => {}, pods: () => [pod], previous: false },
+    { clock, read, onChange: () => () => {}, pods: () => [pod], query: { previous: false } },
     {
       send: async (batch) => void lines.push(...batch.lines),
       onInput() {},
@@ -50,4 +51,63 @@ test('an interrupted log stream resumes without duplicate lines, in UTC and with
     '2026-01-01T12:00:00.750000000Z two',
   ]);
   expect(queries[1]).toMatchObject({ follow: 'true', sinceTime: '2026-01-01T12:00:00Z' });
+});
+
+/** A crash loop in which each run prints its number, unless it is `silent`. */
+function crashLoop(query: LogSources['query'], silent = false) {
+  const clock = new ManualClock();
+  const closing = new AbortController();
+  onTestFinished(() => closing.abort());
+  const loop = { run: 1, shown: [] as string[], notes: [] as readonly string[] };
+  const statusOf = (): ContainerStatus => ({
+    ...pod.status!.containerStatuses![0]!,
+    state: { waiting: {} },
+    lastState: { terminated: { exitCode: 7, containerID: `${loop.run}` } },
+  });
+  const pods = () =>
+    ['db-1', 'db-10'].map((name) => ({
+      ...pod,
+      metadata: { name, uid: name },
+      status: { containerStatuses: [statusOf()] },
+    }));
+  // The server is ahead of the status, and already has the second run.
+  const read = async ({ pod: name, onLine }: ReadLogOptions) => {
+    const run = Math.max(loop.run, 2);
+    if (!silent) onLine(`2026-01-01T12:00:0${run}Z ${name} run ${run}`);
+  };
+  const send = async ({ isFirst, lines, notes }: LogBatch) => {
+    loop.shown = [...(isFirst ? [] : loop.shown), ...lines.map(({ text }) => text)];
+    loop.notes = notes;
+  };
+  void streamLogs(
+    { clock, read, pods, query, onChange: () => () => {} },
+    { send, onInput() {}, signal: closing.signal },
+  );
+  return async (run: number) => {
+    loop.run = run;
+    for (let second = 0; second < 10; second++) {
+      clock.advance(1000);
+      await setImmediate();
+    }
+    return loop;
+  };
+}
+
+test('each run of a crash loop is shown once, and only for the chosen pod', async () => {
+  const after = crashLoop({ previous: false, pod: 'db-1' });
+  for (const run of [1, 2]) await after(run);
+  expect((await after(3)).shown).toEqual(['db-1 run 2', 'db-1 run 3']);
+});
+
+test('the previous containers are those of the last crash', async () => {
+  const after = crashLoop({ previous: true });
+  await after(2);
+  expect((await after(3)).shown).toEqual(['db-1 run 3', 'db-10 run 3']);
+});
+
+test('a previous container that printed nothing is not taken for none', async () => {
+  const { notes } = await crashLoop({ previous: true, pod: 'db-1' }, true)(1);
+  expect(notes).toEqual([
+    'The previous container main of db-1 printed nothing, and exited with code 7.',
+  ]);
 });

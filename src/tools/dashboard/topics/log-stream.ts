@@ -5,118 +5,204 @@ import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { sleep } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { ReadLogOptions } from '../../../core/client/pod-streams.ts';
-import type { LogBatch, LogLine } from '../protocol.ts';
+import type { LogBatch, LogLine, LogQuery } from '../protocol.ts';
 import { podsInOrder } from '../views/workload-view.ts';
 import { runOnEachChange, type ChangeSource, type Channel } from './topic.ts';
 
 /** Each container needs its own connection. */
 const CONTAINERS_MAX = 50;
-const TAIL_LINES = '300';
-/** The maximum number of lines per batch. */
-const LINES_MAX = 2000;
+/** The lines that are read from before the page was opened, shared among the containers. */
+const TAIL_LINES = 15_000;
+/** The maximum number of lines that wait to be sent. */
+const LINES_MAX = 20_000;
 const BATCH_MS = 100;
 const RETRY_MS = 1000;
 
 export interface LogSources extends ChangeSource {
   readonly pods: () => readonly Pod[];
   readonly read: (reading: ReadLogOptions) => Promise<void>;
-  /** Reads the logs of the previous container instances. */
-  readonly previous: boolean;
+  readonly query: Pick<LogQuery, 'previous' | 'pod' | 'container'>;
 }
 
-interface Run {
-  readonly key: string;
+interface Source {
   readonly pod: Pod;
   readonly status: ContainerStatus;
 }
 
+interface Stream {
+  readonly sources: LogSources;
+  readonly signal: AbortSignal;
+  /** By the pod's UID and the container's name, as are the next two. */
+  current: ReadonlyMap<string, Source>;
+  readonly notes: Map<string, string>;
+  /** The log of each previous container. It is replaced at the next crash. */
+  readonly previous: Map<string, readonly LogLine[]>;
+  /** The lines that were not sent yet. */
+  lines: LogLine[];
+  isFirst: boolean;
+}
+
 export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>): Promise<void> {
   const { signal } = channel;
-  const notes = new Map<string, string>();
-  let lines: LogLine[] = [];
-  let current = new Map<string, Run>();
-  const begun = new Set<string>();
-  const onLine = (line: LogLine) => {
-    if (lines.push(line) < 2 * LINES_MAX) return;
-    lines = lines.slice(-LINES_MAX);
-    notes.set('', 'Some lines were dropped, because they arrived faster than they can be shown.');
-  };
+  const maps = { current: new Map(), notes: new Map(), previous: new Map() };
+  const stream: Stream = { sources, signal, ...maps, lines: [], isFirst: true };
+  const followed = new Set<string>();
+  let choices: Pick<LogBatch, 'pods' | 'containers'> = { pods: [], containers: [] };
   const following = runOnEachChange(sources, signal, async () => {
-    const runs = runsOf(sources.pods(), sources.previous);
-    current = new Map(runs.slice(0, CONTAINERS_MAX).map((run) => [run.key, run]));
-    if (runs.length > current.size) {
-      notes.set('many', `These are the first ${current.size} of ${runs.length} containers.`);
-    }
-    for (const key of begun) if (!current.has(key) && begun.delete(key)) notes.delete(key);
-    for (const run of current.values()) {
-      if (begun.has(run.key)) continue;
-      begun.add(run.key);
-      // A log that could not be read is requested again, even if its container has ended.
-      const goesOn = () =>
-        current.has(run.key) &&
-        (current.get(run.key)?.status.state?.running !== undefined || notes.has(run.key));
-      void follow(run, { sources, signal, onLine, goesOn, notes });
+    const pods = podsInOrder(sources.pods());
+    const specs = pods.flatMap(({ spec }) => [
+      ...(spec?.containers ?? []),
+      ...(spec?.initContainers ?? []),
+    ]);
+    choices = { pods: pods.map(nameOf), containers: [...new Set(specs.map(({ name }) => name))] };
+    const all = sourcesOf(pods, sources.query);
+    stream.current = new Map(all.slice(0, CONTAINERS_MAX));
+    if (all.length <= CONTAINERS_MAX) stream.notes.delete('many');
+    else
+      stream.notes.set(
+        'many',
+        `These are the first ${CONTAINERS_MAX} of ${all.length} containers. Choose a pod to see another.`,
+      );
+    for (const key of stream.current.keys()) {
+      if (followed.has(key)) continue;
+      followed.add(key);
+      void follow(key, stream).finally(() => followed.delete(key));
     }
     return BATCH_MS;
   });
   let said: string | undefined;
   while (!signal.aborted) {
-    const batch = { isFirst: said === undefined, lines, notes: [...new Set(notes.values())] };
-    lines = [];
-    if (batch.lines.length > 0 || batch.notes.join() !== said) await channel.send(batch);
-    said = batch.notes.join();
+    const { isFirst, lines, previous, current } = stream;
+    const isWhole = isFirst && sources.query.previous;
+    const none =
+      sources.query.previous && current.size === 0 ? ['No container has restarted.'] : [];
+    const about = { ...choices, notes: [...new Set(stream.notes.values()), ...none] };
+    Object.assign(stream, { lines: [], isFirst: false });
+    if (isFirst || lines.length > 0 || JSON.stringify(about) !== said)
+      await channel.send({
+        ...about,
+        isFirst,
+        lines: isWhole ? [...previous.values()].flat() : lines,
+      });
+    said = JSON.stringify(about);
     await sleep(sources.clock, BATCH_MS, signal);
   }
   await following;
 }
 
-/** One entry per container start. */
-function runsOf(pods: readonly Pod[], previous: boolean): Run[] {
-  return podsInOrder(pods).flatMap((pod) => {
-    const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-    return [...initContainerStatuses, ...containerStatuses].flatMap((status) => {
-      const { state, lastState, name, restartCount } = status;
-      const run = previous ? lastState?.terminated : (state?.running ?? state?.terminated);
-      // A container that waits to start again still has the log of its crash.
-      if (!run && !lastState?.terminated) return [];
-      return [{ key: `${uidOf(pod)}/${name}/${restartCount}`, pod, status }];
+/** The chosen containers that have a log. One that waits to start again has that of its crash. */
+function sourcesOf(pods: readonly Pod[], query: LogSources['query']): [string, Source][] {
+  return pods
+    .filter((pod) => !query.pod || query.pod === nameOf(pod))
+    .flatMap((pod) => {
+      const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+      return [...initContainerStatuses, ...containerStatuses]
+        .filter(({ name }) => !query.container || query.container === name)
+        .filter(
+          ({ state, lastState }) =>
+            lastState?.terminated ?? (!query.previous && (state?.running ?? state?.terminated)),
+        )
+        .map((status): [string, Source] => [`${uidOf(pod)}/${status.name}`, { pod, status }]);
     });
+}
+
+/**
+ * Reads the log of one container again whenever that has started or ended. The reads take turns, so
+ * that a restart between a status and a request cannot bring the same run twice.
+ */
+async function follow(key: string, stream: Stream): Promise<void> {
+  const { sources, signal, notes, previous } = stream;
+  const position = { time: '', count: 0 };
+  let done: string | undefined;
+  for (let source; (source = stream.current.get(key)) && !signal.aborted;) {
+    const { restartCount, state, lastState } = source.status;
+    const version = JSON.stringify([restartCount, Object.keys(state ?? {}), lastState]);
+    if (version !== done) {
+      try {
+        if (sources.query.previous) await readPrevious(key, source, stream);
+        else await readOn(key, source, { stream, position });
+        // The connection of a running container may have been cut.
+        if (sources.query.previous || !state?.running) done = version;
+      } catch (error) {
+        notes.set(key, `${nameOf(source.pod)}: ${errorMessage(error)}`);
+      }
+    }
+    await sleep(sources.clock, version === done ? BATCH_MS : RETRY_MS, signal);
+  }
+  notes.delete(key);
+  notes.delete(`${key} tail`);
+  if (previous.delete(key)) stream.isFirst = true;
+}
+
+const namesOf = ({ pod, status }: Source) => ({ pod: nameOf(pod), container: status.name });
+
+/** Reads the last lines, unless `query` has a `sinceTime`. */
+async function read(
+  key: string,
+  source: Source,
+  reading: { stream: Stream; query: Record<string, string>; onLine: (line: LogLine) => void },
+): Promise<void> {
+  const { stream, query, onLine } = reading;
+  const names = namesOf(source);
+  const tail = query['sinceTime'] ? Infinity : Math.floor(TAIL_LINES / stream.current.size);
+  let [last, count] = ['', 0];
+  await stream.sources.read({
+    ...names,
+    namespace: namespaceOf(source.pod),
+    query: { timestamps: 'true', ...query, ...(tail < Infinity && { tailLines: `${tail}` }) },
+    signal: stream.signal,
+    onOpen: () => stream.notes.delete(key),
+    onLine(line) {
+      const { time = last, text } = splitLine(line);
+      last = time;
+      if (++count === tail)
+        stream.notes.set(
+          `${key} tail`,
+          `At most ${tail} earlier lines of each container were read.`,
+        );
+      onLine({ ...names, time, text });
+    },
   });
 }
 
-interface Following {
-  readonly sources: LogSources;
-  readonly signal: AbortSignal;
-  readonly onLine: (line: LogLine) => void;
-  readonly goesOn: () => boolean;
-  readonly notes: Map<string, string>;
+async function readPrevious(key: string, source: Source, stream: Stream): Promise<void> {
+  const lines: LogLine[] = [];
+  await read(key, source, {
+    stream,
+    query: { previous: 'true' },
+    onLine: (line) => lines.push(line),
+  });
+  const { pod, container } = namesOf(source);
+  const code = source.status.lastState?.terminated?.exitCode;
+  if (lines.length === 0)
+    stream.notes.set(
+      key,
+      `The previous container ${container} of ${pod} printed nothing, and exited with code ${code}.`,
+    );
+  stream.previous.set(key, lines);
+  stream.isFirst = true;
 }
 
-async function follow({ key, pod, status }: Run, following: Following): Promise<void> {
-  const { sources, signal, onLine, goesOn, notes } = following;
-  const names = { pod: nameOf(pod), container: status.name };
-  let last = '';
-  do {
-    const seen = last;
-    const query = {
-      timestamps: 'true',
-      ...(sources.previous ? { previous: 'true' } : { follow: 'true' }),
-      ...(seen === '' ? { tailLines: TAIL_LINES } : { sinceTime: `${seen.slice(0, 19)}Z` }),
-    };
-    const take = (line: string) => {
-      const { time = last, text } = splitLine(line);
-      notes.delete(key);
-      if (seen !== '' && time <= seen) return;
-      last = time;
-      onLine({ ...names, time, text });
-    };
-    await sources.read({ ...names, namespace: namespaceOf(pod), query, onLine: take, signal }).then(
-      () => notes.delete(key),
-      (error: unknown) => notes.set(key, `${names.pod}: ${errorMessage(error)}`),
+/** `position` has the time of the last line, and the number of lines with that time. */
+function readOn(
+  key: string,
+  source: Source,
+  { stream, position }: { stream: Stream; position: { time: string; count: number } },
+): Promise<void> {
+  const seen = { ...position };
+  const since = seen.time === '' ? {} : { sinceTime: `${seen.time.slice(0, 19)}Z` };
+  const onLine = (line: LogLine) => {
+    if (line.time < seen.time || (line.time === seen.time && seen.count-- > 0)) return;
+    if (line.time === position.time) position.count++;
+    else if (line.time > position.time) Object.assign(position, { time: line.time, count: 1 });
+    if (stream.lines.push(line) < 2 * LINES_MAX) return;
+    stream.lines = stream.lines.slice(-LINES_MAX);
+    stream.notes.set(
+      '',
+      'Some lines were dropped, because they arrived faster than they can be shown.',
     );
-    await sleep(sources.clock, RETRY_MS, signal);
-  } while (!signal.aborted && !sources.previous && goesOn());
-  if (!sources.previous) notes.delete(key);
+  };
+  return read(key, source, { stream, query: { follow: 'true', ...since }, onLine });
 }
 
 /** Matches terminal colour and cursor sequences. */

@@ -17,14 +17,14 @@ export function streamTopics(
   connection: HttpConnection,
 ): Handlers<'logs' | 'shell'> {
   return {
-    logs: ({ previous, ...ref }, channel) =>
+    logs: (query, channel) =>
       streamLogs(
         {
           clock: state.clock,
           onChange: (listener) => state.onChange(listener),
-          pods: () => state.workload(ref)?.pods ?? [],
+          pods: () => state.workload(query)?.pods ?? [],
           read: (reading) => readLogLines(connection, reading),
-          previous,
+          query,
         },
         channel,
       ),

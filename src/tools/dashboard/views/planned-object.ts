@@ -1,16 +1,30 @@
 // A forecast of `ordinal plan` as the page shows it.
+import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json } from '../../../core/api/meta/object.ts';
-import { availabilityText, durationText } from '../../explain/explanation-text.ts';
+import { availabilityText } from '../../explain/explanation-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
 import type { Rollout } from '../../explain/plan/forecast/forecast-rollout.ts';
-import type { PlannedObject } from '../protocol.ts';
+import type { Step } from '../../explain/written.ts';
+import type { Advice, PlannedObject } from '../protocol.ts';
 
 const VALUE_LENGTH_MAX = 300;
 
-export function plannedObject(forecast: Forecast): PlannedObject {
+/** Advice whose commands get no button. */
+export const adviceToRead = ({ how, commands }: Step): Advice => ({
+  how,
+  commands: commands.map((text) => ({ text, canRun: false })),
+});
+
+export function plannedObject(
+  forecast: Forecast,
+  findings: PlannedObject['warnings'] = [],
+): PlannedObject {
   const { object, namespace, change, refusal, untried, rollout, immutable = [] } = forecast;
-  const { notes = [], losses = [] } = forecast;
+  const plain = (texts: readonly string[] = []) =>
+    texts.map((text) => text.replace(/^warning: /, ''));
+  const losses = plain(forecast.losses);
+  const warnings = plain(forecast.warnings).filter((warning) => !losses.includes(warning));
   return {
     object,
     namespace,
@@ -26,13 +40,11 @@ export function plannedObject(forecast: Forecast): PlannedObject {
     notes: [
       ...(untried === undefined ? [] : [`not validated by the API server: ${untried}`]),
       ...(rollout ? rolloutNotes(rollout, change === 'create') : []),
-      ...notes.filter((note) => !losses.some((loss) => note.endsWith(loss))),
+      ...plain(forecast.notes).filter((note) => ![...losses, ...warnings].includes(note)),
     ],
     losses,
-    advice: [...(forecast.wayAround ?? []), ...(rollout?.stuck ?? [])].map(({ how, commands }) => ({
-      how,
-      commands: commands.map((text) => ({ text, canRun: false })),
-    })),
+    warnings: [...warnings.map((message) => ({ message, advice: [] })), ...findings],
+    advice: [...(forecast.wayAround ?? []), ...(rollout?.stuck ?? [])].map(adviceToRead),
   };
 }
 
@@ -49,7 +61,7 @@ function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
   const moves = steps.length > 0;
   const mayMove = rollout.mayRestart.length > 0;
   const stops = steps.some(({ does }) => does === 'restart' || does === 'end');
-  const time = takesMs < 1000 ? 'less than 1s' : `about ${durationText(takesMs)}`;
+  const time = takesMs < 1000 ? 'less than 1s' : `about ${humanDuration(takesMs)}`;
   return [
     !moves && !mayMove && !waitingRemovals && 'no pod is affected',
     listed('pods that the scale-down waits to remove', waitingRemovals ?? []),

@@ -3,11 +3,10 @@ import { claimNames as claimsOfPod } from '../../../core/api/core/volume/claims-
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { isStopped, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { clusterByOrdinal } from '../../../core/api/ordinal/cluster-assignment.ts';
 import { claimNames, ordinalState, podNameOf } from '../../../core/api/ordinal/members.ts';
-import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
-import { clusterByOrdinal } from '../../../statefulset/controller/plan/divided/division.ts';
-import { ordinalOf, parsePodName } from '../../../statefulset/controller/plan/identity.ts';
-import { listedOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
+import { listedOrdinals, parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf, parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import { explainPod, stateOf } from '../../explain/plan/pods/explain-pod.ts';
 import type { MemberReport, Reason } from '../../explain/plan/reason.ts';
 import type { Workload } from '../cluster/workloads.ts';

@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import type { ControllerRevision, PodTemplateSpec } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { templateAtRevision } from '../../../statefulset/controller/plan/revisions.ts';
+import { templateAtRevision } from '../../../core/workload/plan/revision-data.ts';
 import { revisionHistoryOf } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import type { RevisionMark, RevisionView } from '../protocol.ts';

@@ -1,28 +1,53 @@
 import { expect, test } from 'vitest';
-import type { PersistentVolume } from '../../../core/api/generated/types.ts';
+import type { Verdict } from '../cluster/volume-use.ts';
 import { volumeRows } from './volume-rows.ts';
-import { claimNamed, noUsage, workloadOf } from './workloads.fixture.ts';
+import { claimNamed, noUsage } from './workloads.fixture.ts';
 
-test('a volume is shown as left behind if no pod uses it and it is not kept for a member', () => {
-  const spec = { replicas: 2, ordinals: { offline: [1] } };
-  const { set, pods, claims } = workloadOf(spec, { pods: [0], claims: [0, 1, 2] });
-  const released: PersistentVolume = {
-    apiVersion: 'v1',
-    kind: 'PersistentVolume',
-    metadata: { name: 'pv-1' },
-    spec: { claimRef: { namespace: 'shop', name: 'old' } },
-    status: { phase: 'Released' },
-  };
-  const others = [claimNamed('my-data-old-queue-0', { app: 'old-queue' }), claimNamed('scratch')];
-  const facts = { sets: [set], pods, claims: [...claims, ...others], volumes: [released] };
-  expect(
-    volumeRows(facts, noUsage).map(({ name, isLeft, whose }) => [name, isLeft, whose]),
-  ).toEqual([
-    ['data-db-2', true, expect.stringContaining('from db-2, which was scaled down')],
-    ['my-data-old-queue-0', true, 'probably left by old-queue-0, whose set no longer exists'],
-    ['pv-1', true, 'released by the deleted PVC shop/old'],
-    ['scratch', true, 'no pod uses it'],
-    ['data-db-0', false, 'used by db-0'],
-    ['data-db-1', false, 'kept for db-1'],
+const findingWith = (commands: string[], more = {}): Verdict => ({
+  isUnknown: false,
+  finding: {
+    rule: 'pvc-unused',
+    severity: 'warning',
+    object: '',
+    message: 'Unused.',
+    fix: '',
+    steps: [{ how: 'Leave it.', commands }],
+    ...more,
+  },
+});
+
+test.each<[string, Verdict | undefined, string, boolean]>([
+  ['advises to delete it', findingWith(['delete']), 'unused', true],
+  ['leaves it to an operator', findingWith([]), 'unused', false],
+  ['has an acceptance for it', findingWith(['delete'], { reason: 'archive' }), 'kept', false],
+  ['has no finding', { finding: undefined, isUnknown: false }, 'kept', false],
+  ['has not answered', undefined, 'kept', false],
+])(
+  'a PVC without a pod is offered for deletion only on advice: the audit %s',
+  (_, verdict, use, canDelete) => {
+    const nothing = { persistent: undefined, set: undefined, usage: undefined };
+    const volume = {
+      ...nothing,
+      claim: claimNamed('data'),
+      pods: [],
+      workloads: [],
+      operators: [],
+    };
+    const facts = {
+      volumes: [{ ...volume, isIdle: true, verdict }],
+      released: [],
+      unknown: undefined,
+    };
+    expect(volumeRows(facts, noUsage)).toMatchObject([{ use, canDelete }]);
+  },
+);
+
+test('a released volume is unused', () => {
+  const spec = { claimRef: { namespace: 'shop', name: 'old' } };
+  const released = [
+    { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'pv-1' }, spec },
+  ];
+  expect(volumeRows({ volumes: [], released, unknown: undefined }, noUsage)).toMatchObject([
+    { use: 'unused', whose: 'released by the deleted PVC shop/old' },
   ]);
 });

@@ -1,90 +1,58 @@
-// Finds each volume's owner, and the orphaned volumes, which cost money unnoticed.
-import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
-import type {
-  PersistentVolume,
-  PersistentVolumeClaim,
-  Pod,
-} from '../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { desiredOrdinals, podNameOf } from '../../../core/api/ordinal/members.ts';
+// Each volume with its users, or with the audit's finding that it is unused.
+import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
-import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
-import { amountOf, type Usage } from '../cluster/usage-history.ts';
+import { usersOf } from '../../audit/plan/volume.ts';
+import { amountOf, sum, type Usage } from '../cluster/usage-history.ts';
+import type { VolumeFacts } from '../cluster/volume-use.ts';
 import { refOf } from '../cluster/workloads.ts';
-import type { VolumeRow } from '../protocol.ts';
+import type { VolumeList, VolumeRow } from '../protocol.ts';
 import { claimView } from './claim-view.ts';
+import { byName } from './workload-view.ts';
 
-export interface VolumeFacts {
-  readonly claims: readonly PersistentVolumeClaim[];
-  readonly volumes: readonly PersistentVolume[];
-  readonly pods: readonly Pod[];
-  readonly sets: readonly AnySet[];
-}
+const ORDER = ['unused', 'kept', 'used'];
 
-/** Orphaned volumes come first, then the fullest. */
-export function volumeRows(facts: VolumeFacts, usage: Usage): VolumeRow[] {
-  const users = new Map<string, string>(
-    facts.pods.flatMap((pod) =>
-      claimNames(pod).map((name) => [`${namespaceOf(pod)}/${name}`, nameOf(pod)] as const),
-    ),
-  );
-  const makers = new Map<string, AnySet>(
-    facts.sets.flatMap((set) =>
-      (set.spec?.volumeClaimTemplates ?? []).map(
-        (template) => [`${namespaceOf(set)}/${nameOf(template)}-${nameOf(set)}`, set] as const,
-      ),
-    ),
-  );
-  const ofClaims = facts.claims.map((claim): VolumeRow => {
-    const set = makers.get(`${namespaceOf(claim)}/${parsePodName(nameOf(claim)).parent}`);
-    return {
-      ...refOf(claim),
-      ...claimView(claim, usage),
-      ...ownership(claim, { set, user: users.get(keyOf(claim)) }),
-      set: set && refOf(set),
-      createdMs: parseTime(claim.metadata.creationTimestamp),
-    };
-  });
-  const released = facts.volumes.filter(({ status }) => status?.phase === 'Released');
+/** Unused volumes come first, then the fullest. */
+export function volumeRows({ volumes, released }: VolumeFacts, usage: Usage): VolumeRow[] {
+  const ofClaims = volumes.map((volume): VolumeRow => ({
+    ...refOf(volume.claim),
+    ...claimView(volume.claim, usage),
+    ...useOf(volume),
+    set: volume.set && refOf(volume.set),
+    createdMs: parseTime(volume.claim.metadata.creationTimestamp),
+  }));
   return [...ofClaims, ...released.map(releasedRow)].toSorted(
     (left, right) =>
-      Number(right.isLeft) - Number(left.isLeft) ||
+      ORDER.indexOf(left.use) - ORDER.indexOf(right.use) ||
       (right.full ?? 0) - (left.full ?? 0) ||
-      (left.name < right.name ? -1 : 1),
+      byName(left.name, right.name),
   );
 }
 
-function ownership(
-  claim: PersistentVolumeClaim,
-  { set, user }: { set: AnySet | undefined; user: string | undefined },
-): Pick<VolumeRow, 'isLeft' | 'whose'> {
-  if (user !== undefined) return { isLeft: false, whose: `used by ${user}` };
-  const { parent, ordinal } = parsePodName(nameOf(claim));
-  if (set) {
-    const member = podNameOf(set, ordinal);
-    return desiredOrdinals(set).isMember(ordinal)
-      ? { isLeft: false, whose: `kept for ${member}` }
-      : {
-          isLeft: true,
-          whose: `retained from ${member}, which was scaled down; reused if the set scales up`,
-        };
-  }
-  if (ordinal < 0 || !parent.includes('-')) return { isLeft: true, whose: 'no pod uses it' };
-  // The PVC is named TEMPLATE-SET-N. TEMPLATE and SET may both contain dashes, but a label often
-  // has the set's name.
-  const labelled = Object.values(claim.metadata.labels ?? {}).find((value) =>
-    parent.endsWith(`-${value}`),
-  );
-  const name = labelled ?? parent.slice(parent.indexOf('-') + 1);
-  return { isLeft: true, whose: `probably left by ${name}-${ordinal}, whose set no longer exists` };
+function useOf(
+  volume: VolumeFacts['volumes'][number],
+): Pick<VolumeRow, 'use' | 'canDelete' | 'whose'> {
+  const { isIdle, verdict, claim } = volume;
+  if (!isIdle)
+    return { use: 'used', canDelete: false, whose: `used by ${usersOf(volume).join(', ')}` };
+  const kept = (whose: string, canDelete = false) => ({ use: 'kept' as const, canDelete, whose });
+  if (!verdict || verdict.isUnknown || claim.metadata.deletionTimestamp)
+    return kept('No pod mounts it.');
+  if (claim.status?.phase === 'Pending')
+    return kept('No pod mounts it, and it has no volume yet.', true);
+  if (!verdict.finding)
+    return kept('No pod mounts it now, but the audit does not count it as unused.');
+  const { reason, message, steps } = verdict.finding;
+  if (reason !== undefined) return kept(`It is kept on purpose: ${reason}`);
+  const canDelete = steps.some(({ commands }) => commands.length > 0);
+  const advice = canDelete ? [] : steps.map(({ how }) => how);
+  return { use: 'unused', canDelete, whose: [message, ...advice].join(' ') };
 }
 
 function releasedRow(volume: PersistentVolume): VolumeRow {
   const { namespace, name } = volume.spec?.claimRef ?? {};
   return {
     ...refOf(volume),
-    phase: 'Released',
+    phase: volume.status?.phase ?? 'Released',
     capacityBytes: amountOf(volume.spec?.capacity?.['storage']),
     growsToBytes: undefined,
     usedBytes: undefined,
@@ -92,9 +60,15 @@ function releasedRow(volume: PersistentVolume): VolumeRow {
     full: undefined,
     fullInMs: undefined,
     isBroken: false,
-    isLeft: true,
+    use: 'unused',
+    canDelete: true,
     whose: `released by the deleted PVC ${namespace}/${name}`,
     set: undefined,
     createdMs: parseTime(volume.metadata.creationTimestamp),
   };
+}
+
+export function unusedAmong(rows: readonly VolumeRow[]): VolumeList['unused'] {
+  const unused = rows.filter(({ use }) => use === 'unused');
+  return { count: unused.length, bytes: sum(unused.map(({ capacityBytes }) => capacityBytes)) };
 }

@@ -35,3 +35,18 @@ test('with 100 members, the workload page and the overview still show the member
   const { minis, more } = overviewRow(workload, noUsage);
   expect([minis.map(({ ordinal }) => ordinal), more]).toEqual([[0, 1, 2, 3, 4, 5, 47], 93]);
 });
+
+test('a card counts the restarts of an init container, and the page has the selected member', () => {
+  const workload = workloadOf({ replicas: 25 }, { pods: [22], claims: [] });
+  const crashing = { name: 'init', image: '', imageID: '', ready: false, restartCount: 3 };
+  const pods = workload.pods.map((pod) => ({
+    ...pod,
+    status: { initContainerStatuses: [crashing] },
+  }));
+  const { members } = workloadView(
+    { ...workload, pods },
+    { usage: noUsage, write: writeStep },
+    'db-22',
+  );
+  expect(members.find(({ name }) => name === 'db-22')?.restarts).toBe(3);
+});

@@ -1,5 +1,6 @@
 // The page of one workload: what it waits for, and one page of its members.
 import { podDnsName } from '../../../core/api/core/pod-dns-name.ts';
+import { podStatusColumns } from '../../../core/api/core/pod/pod-reason.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import {
@@ -8,16 +9,16 @@ import {
   isStoppedOrStarting,
 } from '../../../core/api/ordinal/any-set.ts';
 import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
+import { revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import { isLeaderPod } from '../../../core/workload/plan/leader-pod.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
-import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
-import { isLeaderPod } from '../../../statefulset/controller/plan/leader/leader-record.ts';
 import type { Rollout } from '../../explain/plan/forecast/forecast-rollout.ts';
 import { forecastSet } from '../../explain/plan/forecast/forecast-set.ts';
 import { QUICK_FORECAST_MEMBERS_MAX } from '../../explain/plan/forecast/pending-deletions.ts';
 import { warningsOfHostPrograms } from '../../explain/plan/pods/host-programs.ts';
 import { writeText, type WriteStep } from '../../explain/written.ts';
-import { sum, type Usage } from '../cluster/usage-history.ts';
+import type { Usage } from '../cluster/usage-history.ts';
 import { refOf, type Workload } from '../cluster/workloads.ts';
 import type { MemberView, RevisionMark, WorkloadView } from '../protocol.ts';
 import { claimView } from './claim-view.ts';
@@ -33,8 +34,15 @@ export interface ViewTools {
   readonly write: WriteStep;
 }
 
-/** Without `from`, the page is that of the first member with a problem. */
-export function workloadView(workload: Workload, tools: ViewTools, from?: number): WorkloadView {
+/**
+ * `from` is the position or the name of a member on the wanted page. Without it, the page is that
+ * of the first member with a problem.
+ */
+export function workloadView(
+  workload: Workload,
+  tools: ViewTools,
+  from?: number | string,
+): WorkloadView {
   const { ref, set, facts } = workload;
   const diagnosis = diagnose(workload);
   const { tone, summary, wanted, findings } = diagnosis;
@@ -60,9 +68,10 @@ export function workloadView(workload: Workload, tools: ViewTools, from?: number
   };
 }
 
-function pageOf(workload: Workload, diagnosis: Diagnosis, asked: number | undefined) {
-  const paged = <T>(all: readonly T[], first: number) => {
-    const at = Math.max(Math.min(asked ?? first, all.length - 1), 0);
+function pageOf(workload: Workload, diagnosis: Diagnosis, asked: number | string | undefined) {
+  const paged = <T>(all: readonly T[], first: number, name: (item: T) => string) => {
+    const named = typeof asked === 'number' ? asked : all.findIndex((item) => name(item) === asked);
+    const at = Math.max(Math.min(named < 0 ? first : named, all.length - 1), 0);
     const from = at - (at % PAGE_SIZE);
     const page = { from, size: PAGE_SIZE, total: all.length };
     return { boxes: all.slice(from, from + PAGE_SIZE), page };
@@ -70,12 +79,13 @@ function pageOf(workload: Workload, diagnosis: Diagnosis, asked: number | undefi
   if (workload.set) {
     const all = replicaCardsOf(workload.set, workload, diagnosis);
     const at = (wanted: string) => all.findIndex(({ tone }) => tone === wanted);
-    return paged(all, at('bad') >= 0 ? at('bad') : at('wait'));
+    return paged(all, at('bad') >= 0 ? at('bad') : at('wait'), ({ name }) => name);
   }
   const pods = podsInOrder(workload.pods);
   const { boxes, page } = paged(
     pods,
     pods.findIndex((pod) => !isRunningReady(pod)),
+    nameOf,
   );
   return { boxes: boxes.map((pod) => cardOfPod(pod, workload)), page };
 }
@@ -104,7 +114,7 @@ function memberView(box: ReplicaCard, { set, facts }: Workload, { usage, write }
     node: nodeName,
     address: pod?.status?.podIP,
     dnsName: pod && podDnsName(pod, facts.services),
-    restarts: sum((pod?.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)),
+    restarts: pod ? podStatusColumns(pod).restarts : 0,
     containers: [...containers, ...initContainers].map((container) => container.name),
     ports: containers
       .flatMap(({ ports = [] }) => ports)

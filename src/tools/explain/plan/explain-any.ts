@@ -25,6 +25,7 @@ import { explainJob } from './kinds/explain-job.ts';
 import { explainNodeObject } from './kinds/explain-node-object.ts';
 import { explainService } from './kinds/explain-service.ts';
 import { explainOtherPods } from './pods/explain-others.ts';
+import { withNextStart } from './pods/next-start.ts';
 import { withNotesOnMachine } from './pods/plain-processes.ts';
 import { SEVERITIES, type DerivedExplanation } from './reason.ts';
 import { explainSet } from './sets/explain-set.ts';
@@ -72,8 +73,8 @@ const ROWS: Readonly<Record<ExplainedKind, KindRow>> = {
   CustomResourceDefinition: row(({ definitions }) => definitions, explainCrd),
   StatefulSet: setRow('StatefulSet'),
   OrdinalSet: setRow('OrdinalSet'),
-  Deployment: row(({ deployments }) => deployments, explainDeployment),
-  DaemonSet: row(({ daemonSets }) => daemonSets, explainDaemonSet),
+  Deployment: row(({ deployments }) => deployments, withNextStart(explainDeployment)),
+  DaemonSet: row(({ daemonSets }) => daemonSets, withNextStart(explainDaemonSet)),
   CronJob: row(({ cronJobs }) => cronJobs, explainCronJob),
   Job: row(({ jobs }) => jobs, explainJob),
   Pod: row(({ pods }) => pods, explainAnyPod),
@@ -85,7 +86,7 @@ const ROWS: Readonly<Record<ExplainedKind, KindRow>> = {
 
 function explainAnyPod(pod: Pod, facts: ClusterFacts): DerivedExplanation {
   const set = setOfPod(nameOf(pod), { sets: facts.sets ?? [], pod });
-  return set ? explainMemberOf(set, nameOf(pod), facts) : explainLonePod(pod, facts);
+  return set ? explainMemberOf(set, nameOf(pod), facts) : withNextStart(explainLonePod)(pod, facts);
 }
 
 export function objectsOfKind(

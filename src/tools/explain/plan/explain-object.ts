@@ -3,7 +3,7 @@ import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import type { ClusterFacts } from './facts.ts';
 import { explainPod, stateOf } from './pods/explain-pod.ts';
 import { buildExplanation, type DerivedExplanation, type MemberReport } from './reason.ts';

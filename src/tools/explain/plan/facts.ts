@@ -32,6 +32,8 @@ export interface ClusterFacts {
   readonly nowMs: number;
   /** A wait has timed out, so even a container in its first minutes gets the full diagnosis. */
   readonly isOverdue?: boolean | undefined;
+  /** The cluster is one of `ordinal up`. */
+  readonly isOrdinal?: boolean | undefined;
   /** The options of the cluster's StatefulSet controller. */
   readonly options: EngineOptions;
   /** This list and the following ones, up to the autoscalers, cover only the namespace. */
@@ -67,6 +69,8 @@ export interface ClusterFacts {
   readonly unfitSecrets?: ReadonlyMap<string, UnusableSecret> | undefined;
   /** Whether the objects that pods need exist, by `neededObjectKey`, as far as is known. */
   readonly exists?: ReadonlyMap<string, boolean> | undefined;
+  /** The keys of those that exist. */
+  readonly keys?: ReadonlyMap<string, readonly string[]> | undefined;
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
   readonly fills?: ReadonlyMap<string, ClaimUsageStats> | undefined;
@@ -80,6 +84,8 @@ export interface NeededObject {
   readonly kind: 'Secret' | 'ConfigMap';
   readonly namespace: string;
   readonly name: string;
+  /** The keys that the pod names. */
+  readonly keys?: readonly string[];
 }
 
 export const neededObjectKey = ({ kind, namespace, name }: NeededObject) =>
@@ -91,6 +97,8 @@ export interface ClaimUsageStats extends FileSystem {
   /** Absent for a file system that has no fixed number of inodes. */
   readonly inodes?: number;
   readonly inodesFree?: number;
+  /** The disk of the volume's node is full. */
+  readonly isNodeFull?: true;
 }
 
 /** `shop/web-0/main`. */

@@ -31,6 +31,7 @@ import { operatorStorageRule } from './rules/operator-storage.ts';
 import { pvcDeletedOnRollback } from './rules/pvc-deleted-on-rollback.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
 import { pvcDeleted } from './rules/pvc-deleted.ts';
+import { pvcNeverBound } from './rules/pvc-never-bound.ts';
 import { pvcShared } from './rules/pvc-shared.ts';
 import { replicasUnrelated } from './rules/replicas-unrelated.ts';
 import { rollingUpdateOnRwo } from './rules/rolling-update-on-rwo.ts';
@@ -59,6 +60,7 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'members-removed': membersRemoved,
   'operator-storage': operatorStorageRule,
   'name-too-long': nameTooLong,
+  'pvc-never-bound': pvcNeverBound,
   'secret-regenerated': secretRegenerated,
   'backup-renamed': backupRenamed,
   'value-ignored': valueIgnored,

@@ -22,6 +22,8 @@ export const RULES = {
   'members-removed': 'A scale-down removes members that have data or a vote.',
   'operator-storage': "A database's operator rejects or ignores a change of its storage.",
   'name-too-long': 'The name of a set is too long for the labels of its pods.',
+  'pvc-never-bound':
+    'A pod skips the scheduler with nodeName, and its PVC waits for the scheduler.',
   'secret-regenerated': 'A password or key on which stored data depends changes.',
   'backup-renamed':
     'The backups of a PVC continue under another name, apart from the earlier ones.',

@@ -1,5 +1,5 @@
 // What the rules are given: the objects of two versions of an application.
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, StorageClass } from '../../../core/api/generated/types.ts';
 import type { KindRules } from '../../../core/api/kind-rules.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { HelmVersion } from './effect/helm-versions.ts';
@@ -38,6 +38,8 @@ export interface RenderedVersions {
   readonly live?: Objects | undefined;
   /** The PVCs of this cluster by `NAMESPACE/NAME`, if they could be listed. */
   readonly liveClaims?: ReadonlyMap<string, PersistentVolumeClaim> | undefined;
+  /** The StorageClasses of this cluster, if a rule needs them and they could be listed. */
+  readonly liveClasses?: readonly StorageClass[] | undefined;
   /** The path of the chart's value that sets a key of a Secret, by `NAMESPACE/SECRET/KEY`. */
   readonly valuePaths?: ReadonlyMap<string, readonly string[]> | undefined;
 }

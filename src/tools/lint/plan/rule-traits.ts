@@ -47,6 +47,7 @@ export const RULE_TRAITS: Readonly<Record<RuleName, Traits>> = {
   'members-removed': { ...PLAIN, fields: /replicas|instances|members|size/i },
   'operator-storage': { ...PLAIN, fields: /storage|volume|persistence/i },
   'replicas-unrelated': { ...PLAIN, fields: /replicas/ },
+  'pvc-never-bound': { ...PLAIN, fields: /nodeName/ },
   'backup-renamed': PLAIN,
   'value-ignored': PLAIN,
   'pvc-deleted-on-rollback': PLAIN,

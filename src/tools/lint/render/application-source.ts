@@ -31,6 +31,8 @@ export interface ChartSource extends Capabilities {
   readonly setFile?: readonly string[];
   /** The chart was pulled from a registry on this machine that has no TLS. */
   readonly usesPlainHttp?: boolean;
+  /** Changes the rendered manifests, as a post-renderer of Helm does. */
+  readonly postRender?: ((manifests: string) => string) | undefined;
 }
 
 export type ApplicationSource = ManifestSource | ChartSource;

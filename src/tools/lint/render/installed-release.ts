@@ -2,7 +2,7 @@
 import { releaseRecordSelector } from '../../../core/api/meta/helm-release.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { configMaps, secrets } from '../../../core/api/resources.ts';
-import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
+import { decodeHelmRecord, type HelmRecord } from '../../../core/archive/helm-record.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { inputError, type ProcessContext } from './application-source.ts';
@@ -16,6 +16,8 @@ export interface InstalledRelease {
   readonly revision: number;
   /** Higher than `revision` after a failed upgrade. */
   readonly lastRevision: number;
+  /** The installed chart or its values name the kind OrdinalSet, so no post-renderer is needed. */
+  readonly knowsOrdinalSets: boolean;
 }
 
 /** The revision from which `helm upgrade` starts: the deployed one, even after a failed upgrade. */
@@ -49,7 +51,13 @@ export async function readRelease(
   return {
     objects,
     values,
+    knowsOrdinalSets: textsOf(record).some((source) => source.includes('OrdinalSet')),
     revision: versionOf(base),
     lastRevision: versionOf(revisions[0] ?? base),
   };
 }
+
+const textsOf = ({ chart, config }: HelmRecord) => [
+  JSON.stringify([config, chart?.values]),
+  ...(chart?.templates ?? []).map(({ data }) => Buffer.from(data ?? '', 'base64').toString()),
+];

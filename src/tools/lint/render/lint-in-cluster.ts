@@ -17,21 +17,27 @@ import {
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { heldRevisionOf, setWithRunningSpec } from '../../../core/api/ordinal/running-spec.ts';
 import { withRunningSpec } from '../../../core/api/ordinal/stopped-objects.ts';
-import { controllerRevisions, persistentVolumeClaims } from '../../../core/api/resources.ts';
+import {
+  controllerRevisions,
+  persistentVolumeClaims,
+  storageClasses,
+} from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { KindFinder } from '../../../core/client/kind-finder.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { lintObjects } from '../lint-objects.ts';
+import { applicationOf } from '../plan/application.ts';
 import type { Acceptance } from '../plan/finding.ts';
 import { identityOf } from '../plan/object-names.ts';
 import type { RenderedVersions } from '../plan/renders.ts';
+import { hasPinnedClaims } from '../plan/rules/pvc-never-bound.ts';
 import type { ChartSource, ProcessContextWithFolder } from './application-source.ts';
 import { readChartFiles } from './chart-files.ts';
-import { readRelease } from './installed-release.ts';
+import type { InstalledRelease } from './installed-release.ts';
 import { lintChart } from './lint-sources.ts';
 import { readNeighbours } from './read-neighbours.ts';
-import { crdsInUse, crdsOf, renderRelease } from './render-release.ts';
+import { crdsInUse, crdsOf, renderRelease, type RenderedRelease } from './render-release.ts';
 import { renderSource, withNamespaces } from './render-source.ts';
 import { secretTextsOf } from './secret-texts.ts';
 
@@ -40,6 +46,14 @@ type Objects = readonly KubernetesObject[];
 interface Setting {
   readonly cluster: OpenCluster;
   readonly accepted: readonly Acceptance[];
+}
+
+interface ReleaseSetting extends Setting {
+  readonly installed: InstalledRelease;
+  /** Completes the rendered objects with what Helm's way of applying them keeps. */
+  readonly asApplied: (
+    upgrade: RenderedRelease,
+  ) => Promise<Record<'previous' | 'upgraded', Objects>>;
 }
 
 /** As `kubectl apply` would change the cluster. */
@@ -52,14 +66,16 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
     return { ...lastApplied(object), apiVersion, kind, metadata };
   });
   // A manifest with only metadata, such as a label, leaves a spec that no apply has written.
+  const places = new Map(present.live.map((object, at) => [identityOf(object), at]));
   const withKeptSpec = (manifest: KubernetesObject) => {
-    const at = present.live.findIndex((object) => identityOf(object) === identityOf(manifest));
+    const at = places.get(identityOf(manifest)) ?? -1;
     const live = present.live[at];
     const applied = previous[at];
     const isKept = live && applied && 'spec' in live && !('spec' in applied || 'spec' in manifest);
     return isKept ? { ...manifest, spec: live.spec } : manifest;
   };
-  const renders = { current: current.map(withKeptSpec), previous, ...present };
+  const liveClasses = await readClasses(cluster.client, current);
+  const renders = { current: current.map(withKeptSpec), previous, ...present, liveClasses };
   return lintObjects(await withNeighbours(cluster.client, renders), accepted);
 }
 
@@ -96,24 +112,24 @@ async function withNeighbours(
  */
 export async function lintRelease(
   chart: ChartSource,
-  setting: Setting,
+  setting: ReleaseSetting,
   tools: ProcessContextWithFolder,
 ) {
-  const { cluster, accepted } = setting;
-  const installed = await readRelease(chart.release, cluster, tools);
-  const { objects: previous, revision, lastRevision } = installed;
+  const { cluster, accepted, installed } = setting;
+  const { revision, lastRevision } = installed;
   const valuesFile = join(tools.folder, 'installed-values.json');
   writeFileSync(valuesFile, JSON.stringify(installed.values), { mode: 0o600 });
   const source = { ...chart, values: [valuesFile, ...chart.values] };
   const folderCrds = crdsOf(readChartFiles(source.chart));
-  const definitions = [...previous, ...folderCrds.map(({ object }) => object)];
+  const definitions = [...installed.objects, ...folderCrds.map(({ object }) => object)];
   const read = (path: string) => readPath(cluster.client, path);
   const [upgrade, withoutCluster] = await Promise.all([
     renderRelease(source, { read, revision: lastRevision, definitions }, tools),
     // This render only detects generated values, and may fail if the chart needs a cluster.
     renderSource(source, tools).catch(() => undefined),
   ]);
-  const { objects: upgraded, helmVersion } = upgrade;
+  const { helmVersion } = upgrade;
+  const { previous, upgraded } = await setting.asApplied(upgrade);
   const crds = crdsInUse(folderCrds, upgrade);
   const all = new Map([...previous, ...upgraded].map((object) => [identityOf(object), object]));
   const present = await readPresent(cluster.client, [...all.values()]);
@@ -126,6 +142,7 @@ export async function lintRelease(
     crds,
     live: [...(presentCrds?.live ?? crds), ...present.live],
     liveClaims: present.liveClaims,
+    liveClasses: await readClasses(cluster.client, upgraded),
     release: source.release,
     namespace: source.namespace,
     helmVersion,
@@ -167,6 +184,11 @@ async function readClaims(client: Client, objects: Objects) {
   return (
     lists && new Map(lists.flatMap(({ items }) => items.map((claim) => [keyOf(claim), claim])))
   );
+}
+
+async function readClasses(client: Client, objects: Objects) {
+  if (!hasPinnedClaims(applicationOf(objects))) return undefined;
+  return (await listAll(client.resource(storageClasses), {}).catch(ignoring(isForbidden)))?.items;
 }
 
 /** The members of a stalled or stopped set have an earlier spec than the stored one. */

@@ -19,6 +19,8 @@ export interface LintResult extends ObjectLintResult {
   /** For charts: the new version as the upgrade renders it, and the installed one. */
   readonly releases?: readonly RenderedRelease[];
   readonly usesPlainHttp?: boolean | undefined;
+  /** The options of `helm upgrade` for the post-renderer that was applied. */
+  readonly postRenderer?: readonly string[] | undefined;
   /** The revision of the installed release, if it is known. */
   readonly revision?: number;
 }

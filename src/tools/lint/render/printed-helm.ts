@@ -35,6 +35,7 @@ export interface UpgradeDetails {
   /** The version of the chart that was examined. */
   readonly chartVersion: string | undefined;
   readonly usesPlainHttp: boolean;
+  readonly postRenderer?: readonly string[] | undefined;
 }
 
 /**
@@ -63,6 +64,7 @@ export function upgradeCommand(
     ...(hasOwnValues ? ['--reset-values'] : []),
     ...values,
     ...optionArguments({ '--values': details.valuesFiles }),
+    ...(details.postRenderer ?? []),
   ];
   return writeCommand(commandOf('helm', 'upgrade', ...words), flags);
 }

@@ -70,7 +70,7 @@ export async function renderRelease(
   const name = basename(source.chart);
   const { manifest = '', hooks = [], config = {}, chart } = printedIn(outcome.stdout, name);
   const text = [
-    manifest,
+    source.postRender?.(manifest) ?? manifest,
     ...hooks.map((hook) => `---\n# Source: ${hook.path}\n${hook.manifest}`),
   ].join('\n');
   const parse = (part: string) =>

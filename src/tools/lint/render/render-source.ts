@@ -53,7 +53,7 @@ export async function templateChart(
   const args = ['template', ...given, '--skip-tests', ...flags, ...chartArguments(source)];
   const outcome = await runHelm(args, tools);
   if (outcome.exitCode !== 0) throw renderError(source, outcome);
-  return outcome.stdout;
+  return source.postRender?.(outcome.stdout) ?? outcome.stdout;
 }
 
 export function renderError(source: ChartSource, outcome: ToolOutcome) {

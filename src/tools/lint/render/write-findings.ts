@@ -62,6 +62,7 @@ function remedyOf(result: LintResult, flags: PrintedCommandFlags): Partial<LintR
     valuesFiles: solved.flatMap((finding) => finding.solved?.valuesFile ?? []),
     chartVersion: result.releases?.[0]?.chartVersion,
     usesPlainHttp: result.usesPlainHttp === true,
+    postRenderer: result.postRenderer,
   };
   // Helm itself has failed to render this upgrade, so the command would probably fail too.
   const isComplete = solved.length === errors.length && result.change.renders.refusal === undefined;

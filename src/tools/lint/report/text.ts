@@ -1,5 +1,5 @@
 // Findings for a terminal.
-import { terminalLine } from '../../../core/base/terminal-text.ts';
+import { type Line, linesText } from '../../../core/base/wrap-text.ts';
 import {
   acceptanceAdvice,
   earlierBaseTexts,
@@ -19,10 +19,10 @@ import {
 
 export const stepLines = (step: WrittenStep) => [
   `  → ${stepText(step)}`,
-  ...step.commands.map((command) => `      ${command}`),
+  ...step.commands.map((command) => ({ command: `      ${command}` })),
 ];
 
-function findingLines(finding: WrittenFinding): string[] {
+function findingLines(finding: WrittenFinding): Line[] {
   const { severity, object, rule, message, steps } = finding;
   const origin = originText(finding);
   return [
@@ -40,11 +40,15 @@ const rollbackLines = (steps: readonly WrittenStep[]) => [
   ROLLBACK_TEXT,
   ...steps.flatMap(({ how, commands }) => [
     `  ← ${how}`,
-    ...commands.map((command) => `    ${command}`),
+    ...commands.map((command) => ({ command: `    ${command}` })),
   ]),
 ];
 
-export function lintText(report: LintReport, view: ReportViewOptions = {}): string {
+export function lintText(
+  report: LintReport,
+  view: ReportViewOptions = {},
+  columns?: number,
+): string {
   const { accepted, resolved, upgrade, rollback, note } = report;
   const paragraphs = [
     ...shownFindings(report, view).map(findingLines),
@@ -53,14 +57,19 @@ export function lintText(report: LintReport, view: ReportViewOptions = {}): stri
       `not examined: ${application.name} [${application.deployer}]`,
       ...unexaminedText(application)
         .split('\n')
-        .map((line) => `  ${line}`),
+        .map((line, at) => (at === 0 ? `  ${line}` : { command: `  ${line}` })),
     ]),
-    ...(resolved ? [[resolvedText(report), ...(upgrade ? [`      ${upgrade}`] : [])]] : []),
+    ...(resolved
+      ? [[resolvedText(report), ...(upgrade ? [{ command: `      ${upgrade}` }] : [])]]
+      : []),
     ...(rollback ? [rollbackLines(rollback)] : []),
     ...(note === undefined ? [] : [[note]]),
     ...earlierBaseTexts(report).map((text) => [text]),
-    ...acceptanceAdvice(report, view).map(([text, lines]) => [text, ...lines]),
+    ...acceptanceAdvice(report, view).map(([text, lines]) => [
+      text,
+      ...lines.map((command) => ({ command })),
+    ]),
     [summaryOf(report, view)],
   ];
-  return paragraphs.map((lines) => `${lines.map(terminalLine).join('\n')}\n`).join('\n');
+  return paragraphs.map((lines) => linesText(lines, columns)).join('\n');
 }

@@ -4,6 +4,7 @@ import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isMemberOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 
 /** The label on a move's helper pods and their Jobs that names the set whose volumes they copy. */
@@ -17,9 +18,9 @@ export function otherUserOf(
   claims: readonly string[],
   { set, pods }: { set: AnySet; pods: readonly Pod[] },
 ): string | undefined {
-  const isMember = (pod: Pod) => nameOf(pod).replace(/-\d+$/, '') === nameOf(set);
   for (const pod of pods) {
-    if (isTerminal(pod) || isMember(pod) || pod.metadata.labels?.[COPIES_FOR_LABEL]) continue;
+    if (isTerminal(pod) || isMemberOf(set, pod) || pod.metadata.labels?.[COPIES_FOR_LABEL])
+      continue;
     const claim = [...podReferences(pod).claims].find((name) => claims.includes(name));
     if (claim) return `the pod ${nameOf(pod)} uses the PVC ${claim}`;
   }

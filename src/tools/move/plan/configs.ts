@@ -52,7 +52,7 @@ interface NamedCluster {
   readonly commandOptions?: readonly string[] | undefined;
 }
 
-function isIssuedByCluster(object: KubernetesObject): boolean {
+export function isIssuedByCluster(object: KubernetesObject): boolean {
   const keys = Object.keys({ ...object.metadata.labels, ...object.metadata.annotations });
   if (object.kind === 'ConfigMap' && CLUSTER_NAMES.test(nameOf(object))) return true;
   return keys.some((key) => CLUSTER_MARKS.some((mark) => mark.test(key)));

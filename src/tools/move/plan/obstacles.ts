@@ -20,6 +20,7 @@ import {
   overriddenFieldsOf,
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../core/api/ordinal/move-record.ts';
+import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
@@ -29,6 +30,7 @@ import { bondObstacle, separationObstacle } from './concerns.ts';
 import { operatedMoveAdvice } from './operated-recipe.ts';
 import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
 import { workloadsBeside, workloadWordOf } from './release-parts.ts';
+import { startObstacle } from './target-start.ts';
 import type { SideView } from './view.ts';
 
 export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
@@ -45,9 +47,11 @@ export function sharedClaims({ source, target, named }: PreMoveState): string[] 
 }
 
 export function obstaclesOf(survey: PreMoveState, settings: MoveSettings): Obstacle[] {
-  const found = [
+  const start = startObstacle(survey, settings);
+  const found: Found[] = [
     ...ofSource(survey),
     ...ofTarget(survey, settings),
+    start && [start.message, start.action],
     ...ofSharing(survey),
     ...ofPace(survey, settings),
   ];
@@ -207,7 +211,7 @@ export function moveWarningsOf(survey: PreMoveState, settings: MoveSettings = {}
   const shared = sharedClaims(survey);
   const moving = new Set(members.flatMap((ordinal) => claimNamesOf(set, ordinal, { shared })));
   const isOfSet = (name: string) => {
-    const ordinal = Number(/\d+$/.exec(name)?.[0]);
+    const { ordinal } = parsePodName(name);
     return claimNamesOf(set, ordinal, { shared: [] }).includes(name);
   };
   const spareIn = ({ claims }: Pick<SideView, 'claims'>) =>

@@ -2,6 +2,7 @@
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { StopFacts } from '../../stops/plan/stop-facts.ts';
 import type { ConfigDifference } from './configs.ts';
 import type { SideView } from './view.ts';
 
@@ -72,6 +73,8 @@ export interface PreMoveState {
     readonly claims: readonly PersistentVolumeClaim[];
     /** The StorageClasses, or undefined if the user may not list them. */
     readonly classes: readonly string[] | undefined;
+    /** What the members require, as it will be once the move has brought its objects. */
+    readonly configs?: StopFacts['configs'];
   };
   /** Both serve the Multi-Cluster Services API. */
   readonly canExport: boolean;
@@ -88,6 +91,8 @@ export interface MoveSettings {
   readonly allowsDifferentConfig?: boolean | undefined;
   /** It takes back an unfinished move, which is always possible. */
   readonly isReversal?: boolean;
+  /** Another set of the Helm release has begun to move, so this one has to follow. */
+  readonly isResumed?: boolean;
   /** The user has named the Helm release, so none of its sets stays behind. */
   readonly isOfRelease?: boolean;
 }

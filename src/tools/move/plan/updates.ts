@@ -11,6 +11,7 @@ import {
   type MoveSide,
   type SpecHashes,
 } from '../../../core/api/ordinal/move-record.ts';
+import { revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
 import type { SideView, MoveStep, MoveView } from './view.ts';
 
 /** The spec fields that decide which program runs on a volume. */
@@ -43,7 +44,7 @@ export function isRollingOut({ set, pods }: SideView): boolean {
 const revisionsOf = ({ set, pods }: Pick<SideView, 'set' | 'pods'>) =>
   pods
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === set.metadata.uid))
-    .map(({ metadata }) => metadata.labels?.['controller-revision-hash']);
+    .map(revisionOf);
 
 interface Changes {
   readonly now: Readonly<Record<MoveSide, SpecHashes>>;
@@ -131,7 +132,7 @@ function toTarget({ home, away, record }: MoveView, { ahead: { home: fields } }:
   if (set.kind === 'OrdinalSet') {
     // Both sets are paused, so all members keep their template until the change is copied last.
     const { currentRevision, updateRevision } = set.status ?? {};
-    if (currentRevision !== updateRevision && revisionsOf(home).includes(updateRevision)) {
+    if (currentRevision !== updateRevision && revisionsOf(home).includes(updateRevision ?? '')) {
       return refuse('a member runs it already, because the set was not paused for a moment');
     }
     if (isRunning) return undefined;

@@ -10,7 +10,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isBeyondReplicas } from '../../../core/api/ordinal/members.ts';
-import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
+import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import { definedKindOf, groupKindOf, kindAndNameOf } from '../../lint/plan/object-names.ts';
 import {
   deletesClaimsOnScaleDown,

@@ -5,6 +5,7 @@ import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import type { Command } from '../../../core/base/pure/command.ts';
 import { emptyDirWarning } from './replaced-empty-dirs.ts';
 import { resizedClaims } from './resized-claims.ts';
@@ -157,7 +158,7 @@ export interface EffectOnSet {
 
 /** Reads from printed commands what they do to a set, so that a forecast cannot contradict them. */
 export function effectOnSet(commands: readonly Command[], set: KubernetesObject): EffectOnSet {
-  const isMember = (word: string) => word.replace(/-\d+$/, '') === nameOf(set);
+  const isMember = (word: string) => parsePodName(word).parent === nameOf(set);
   const near = commands
     .map(({ args }) => args)
     .filter((args) => !args.includes('-n') || args[args.indexOf('-n') + 1] === namespaceOf(set));

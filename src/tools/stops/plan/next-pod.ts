@@ -5,16 +5,16 @@ import {
 } from '../../../core/api/core/node/node-affinity.ts';
 import { tolerates } from '../../../core/api/core/node/taint.ts';
 import { requiredObjects } from '../../../core/api/core/pod/required-objects.ts';
-import type { Node, PersistentVolume, Pod } from '../../../core/api/generated/types.ts';
+import type { Node, PersistentVolume, Pod, PodSpec } from '../../../core/api/generated/types.ts';
 import { isControlledBy, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import {
   containerStatusesOf,
   isUp,
   readyLongEnoughAtMs,
 } from '../../../core/workload/plan/working-pods.ts';
-import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { staysUnready } from './other-members.ts';
 import type { StopObjection, StopCheck, StopFacts } from './stop-facts.ts';
 
@@ -75,22 +75,30 @@ const cannotStart = (pod: Pod, { message, action }: StopObjection): StopObjectio
   action,
 });
 
-export const missingConfig: StopCheck = ({ pod, next, configs }) => {
-  for (const { kind, name, keys } of requiredObjects(next?.spec)) {
+/** Each required Secret, ConfigMap or key that is known to be missing. */
+export function configLacksOf(
+  spec: PodSpec | undefined,
+  configs: StopFacts['configs'],
+): StopObjection[] {
+  return requiredObjects(spec).flatMap(({ kind, name, keys }) => {
     const found = configs?.get(`${kind}/${name}`);
-    if (found === undefined) continue;
+    if (found === undefined) return [];
     if (found === null) {
       const message = `it needs ${kind} ${name}, which does not exist`;
-      return cannotStart(pod, { message, action: `create that ${kind} first` });
+      return { message, action: `create that ${kind} first` };
     }
-    const key = keys.find(
-      (candidate) => !Object.hasOwn({ ...found.data, ...found.binaryData }, candidate),
-    );
-    if (key === undefined) continue;
-    const message = `${kind} ${name} lacks the key ${key}`;
-    return cannotStart(pod, { message, action: 'add that key first' });
-  }
-  return undefined;
+    return keys
+      .filter((key) => !Object.hasOwn({ ...found.data, ...found.binaryData }, key))
+      .map((key) => ({
+        message: `${kind} ${name} lacks the key ${key}`,
+        action: 'add that key first',
+      }));
+  });
+}
+
+export const missingConfig: StopCheck = ({ pod, next, configs }) => {
+  const [lack] = configLacksOf(next?.spec, configs);
+  return lack && cannotStart(pod, lack);
 };
 
 export const noNode: StopCheck = ({ pod, nodes = [], volumes }) => {

@@ -4,10 +4,10 @@ import { matches } from '../../../core/api/meta/labels.ts';
 import { isControlledBy, nameOf } from '../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { clusterByOrdinal } from '../../../core/api/ordinal/cluster-assignment.ts';
 import { ordinalsOf, podNameOf, runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { clusterByOrdinal } from '../../../statefulset/controller/plan/divided/division.ts';
 import type { StopObjection, StopCheck, StopFacts } from './stop-facts.ts';
 
 export function selectsPod({ spec }: Deployment | PodDisruptionBudget, { metadata }: Pod): boolean {

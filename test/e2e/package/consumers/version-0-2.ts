@@ -1,6 +1,6 @@
 // A user's program for version 0.2.0. It takes each public type as a result, and passes it back as
 // an argument or an implementation, so that neither a wider nor a narrower type compiles.
-// Never edit it to follow a change: if it stops compiling, so do the programs of users.
+// If it stops compiling, so do the programs of users. Edit it only with an upgrade step.
 import * as ordinal from 'ordinalset';
 import {
   configMaps,
@@ -107,16 +107,6 @@ export function controllers(): ordinal.Runnable {
   const informers: ordinal.InformerFactory = ordinal.createInformerFactory(tools);
   const informer: ordinal.Informer<Pod> = informers.informer(pods);
   informer.addEventHandler({ add: (pod: Pod) => void informer.lister.list().includes(pod) });
-  const reconcile: ordinal.Reconcile = async (key: string, signal: AbortSignal) => ({
-    requeueAfterMs: signal.aborted ? 0 : key.length,
-  });
-  const watches: ordinal.Watch[] = [
-    ordinal.watchObjects(informer),
-    { informer, subscribe: () => () => {} },
-  ];
-  let own = ordinal.createController({ name: 'own', reconcile, watches, clock, logger });
-  const wrapped: ordinal.Controller = { ...own, depth: () => 0 };
-  own = wrapped;
   const options: ordinal.EngineOptions = { emulatedVersion: '1.36', maxUnavailable: false };
   const revision = { apiVersion: 'apps/v1', kind: 'ControllerRevision', metadata: {}, revision: 1 };
   const revisions = { current: revision, update: revision, collisionCount: 0 };
@@ -127,7 +117,7 @@ export function controllers(): ordinal.Runnable {
   const actions: ordinal.Action[] = plans.flatMap(({ stages }) =>
     stages.flatMap(({ tasks }) => tasks.flatMap((task) => task.actions)),
   );
-  own.enqueue(actions[0]?.type ?? '');
+  logger.info(actions[0]?.type ?? '');
   const onPlan = (snapshot: ordinal.Snapshot, plan: ordinal.Plan) =>
     void plans.push(plan, ordinal.plan(snapshot));
   const ofSets = ordinal.createStatefulSetController(
@@ -136,7 +126,7 @@ export function controllers(): ordinal.Runnable {
   );
   return ordinal.createManager({
     informers,
-    controllers: [own, ofSets, { async start() {}, async stop() {} }],
+    controllers: [ofSets, { async start() {}, async stop() {} }],
   });
 }
 

@@ -1,5 +1,6 @@
 // The scheduler's cache of nodes and scheduled pods. A pod that was just placed counts on its node
 // (is "assumed") before the informer reports the binding.
+import { setsNodeName } from '../../../../core/api/core/pod/sets-node-name.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import {
@@ -180,7 +181,8 @@ const MEMBER_LABEL = 'statefulset.kubernetes.io/pod-name';
 
 /**
  * True for a StatefulSet or OrdinalSet pod with PVCs that is scheduled but still Pending. One of
- * its PVCs may have been recreated after scheduling.
+ * its PVCs may have been recreated after scheduling. A pod that names its own node was never
+ * scheduled, and Kubernetes leaves its PVCs unbound (SS-864).
  */
 export function mayHaveRecreatedClaims(pod: Pod): boolean {
   const { nodeName = '', schedulerName = SCHEDULER_NAME } = pod.spec ?? {};
@@ -190,6 +192,7 @@ export function mayHaveRecreatedClaims(pod: Pod): boolean {
     pod.status?.phase === 'Pending' &&
     pod.metadata.labels?.[MEMBER_LABEL] !== undefined &&
     !isTerminating(pod) &&
-    claimNames(pod).length > 0
+    claimNames(pod).length > 0 &&
+    !setsNodeName(pod)
   );
 }

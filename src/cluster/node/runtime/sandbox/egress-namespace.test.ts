@@ -2,11 +2,17 @@
 // namespaces, with addresses reserved for documentation.
 import { spawnSync } from 'node:child_process';
 import type { Socket as UdpSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../../core/base/clock.ts';
-import { addressPlan, EGRESS_ADDRESS } from '../cluster-network.ts';
+import {
+  addressPlan,
+  BRIDGE_NAME,
+  DNS_SERVICE_ADDRESS,
+  EGRESS_ADDRESS,
+} from '../cluster-network.ts';
 import { commandRunner, type CommandRunner } from '../command-runner.ts';
 import { temporaryDirectory, waitFor } from '../testing/runtime-test-kit.ts';
 import {
@@ -99,6 +105,25 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       const { problem, ...rest } = await seen();
       expect(rest).toEqual({ packets: [], stdout: 'ECONNREFUSED\n' });
       expect(problem).toMatch(/^neither tc nor nft works$|nft: (applet )?not found/);
+    });
+
+    test('the server answers a query that it has received before the egress process took over', async () => {
+      await createEgressNamespace(runner, addressPlan());
+      // As an earlier version has left it.
+      await runner.run(['ip', 'addr', 'del', `${DNS_SERVICE_ADDRESS}/32`, 'dev', BRIDGE_NAME]);
+      await routeToEgress(runner, { packets: true, names: false });
+      const own = namespaceSockets({ runner, namespace: '/proc/self/ns/net', clock: systemClock });
+      const server = (wire = await own.bind(DNS_SERVICE_ADDRESS, 53));
+      const client = await own.bind(addressPlan().gateway, 0);
+      onTestFinished(() => void client.close());
+      client.send('query', 53, DNS_SERVICE_ADDRESS);
+      const [, asker] = await once(server, 'message');
+      await routeToEgress(runner, { packets: true, names: true });
+      const answered = once(client, 'message');
+      await expect(
+        new Promise((sent) => server.send('answer', asker.port, asker.address, sent)),
+      ).resolves.toBe(null);
+      expect(String((await answered)[0])).toBe('answer');
     });
 
     test('is created once, and queues packets until egress routing is enabled', async () => {

@@ -129,6 +129,8 @@ END
   echo "$problem" >$space.problem
   echo ${FORM} >$space.form
 fi
+# The bridge has the address from which the DNS answers of the egress process come.
+echo 1 >/proc/sys/net/ipv4/conf/${CABLE}/accept_local
 cat $space.problem
 `;
 
@@ -185,7 +187,10 @@ export async function routeToEgress(
   const beyond = `${EGRESS_ADDRESS} dev ${CABLE}`;
   const commands = [
     packets ? `neigh replace ${beyond} lladdr ${OUR_MAC} nud permanent` : `neigh del ${beyond}`,
-    `addr ${names ? 'del' : 'add'} ${DNS_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}`,
+    // Only the route changes: without the address, the server could not answer the queries that it
+    // holds. The address is missing in a cluster that an earlier version has started.
+    `addr add ${DNS_SERVICE_ADDRESS}/32 dev ${BRIDGE_NAME}`,
+    `route ${names ? 'del' : 'add'} local ${DNS_SERVICE_ADDRESS} dev ${BRIDGE_NAME} table local`,
   ];
   // Ignore failures: `ip` complains about settings that are already in place.
   await runner.run(['ip', '-force', '-batch', '-'], `${commands.join('\n')}\n`);

@@ -3,8 +3,8 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { parsePodName } from '../identity.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /** Each way to read the name of a PVC as `TEMPLATE-SET-ORDINAL` (SS-201, SS-219). */

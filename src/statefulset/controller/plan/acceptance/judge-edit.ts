@@ -15,8 +15,8 @@ import {
   ordinalsWithOffline,
 } from '../../../../core/api/ordinal/members.ts';
 import { overrideMark } from '../../../../core/api/ordinal/overrides.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { withGuard } from '../fencing/fence.ts';
-import { ordinalOf } from '../identity.ts';
 import { buildMemberPod } from '../new-pod.ts';
 import { buildRevision } from '../revisions.ts';
 import type { Snapshot } from '../snapshot.ts';

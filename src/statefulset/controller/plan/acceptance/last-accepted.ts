@@ -1,4 +1,5 @@
 // Finds the spec that an OrdinalSet ran before its latest edit (OS-109).
+import { isSmallerSize, requestedSizeOf } from '../../../../core/api/core/volume/claim-size.ts';
 import type {
   ControllerRevision,
   PersistentVolumeClaim,
@@ -14,10 +15,9 @@ import {
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { claimName, ordinalStart } from '../../../../core/api/ordinal/members.ts';
 import { MEMBERS_MAX, parseRange } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { undeclaredVolumes } from '../claims.ts';
 import { guardContainerOf } from '../fencing/guard-container.ts';
-import { ordinalOf } from '../identity.ts';
-import { isSmallerSize, requestedSizeOf } from '../volumes/claim-size.ts';
 
 /** What a set has in its cluster, and how its specs are read and checked. */
 export interface SpecAcceptanceContext {

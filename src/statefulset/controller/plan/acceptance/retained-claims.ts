@@ -6,8 +6,8 @@ import type {
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { parsePodName } from '../identity.ts';
-import { retentionPolicy } from '../retention.ts';
+import { parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
+import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
 
 /** Undefined if the PVC needs no change. */
 export function withoutDroppedOwners(

@@ -4,6 +4,7 @@ import type { ControllerRevision, Pod } from '../../../../core/api/generated/typ
 import { matches } from '../../../../core/api/meta/labels.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { internString } from '../../../../core/base/pure/intern-string.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
 import {
@@ -15,7 +16,6 @@ import {
 } from '../../../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { specVersionOf } from '../acceptance/stalled-set.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
 import { hasIdentityAndStorage } from '../new-pod.ts';
 
 export interface PodSummary extends Readiness {

@@ -2,8 +2,8 @@
 // the next one is that of a planner which sees the set for the first time.
 import { expect, test } from 'vitest';
 import type { Pod, StatefulSet } from '../../../../core/api/generated/types.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { seededRandom } from '../../../../core/base/random.ts';
-import { ordinalOf } from '../identity.ts';
 import { plan } from '../plan.ts';
 import { claimTemplate } from '../testing/rules-test-kit.ts';
 import {

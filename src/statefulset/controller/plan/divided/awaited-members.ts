@@ -3,9 +3,9 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { AWAITS_RESTORE, type ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
+import { clusterByOrdinal } from '../../../../core/api/ordinal/cluster-assignment.ts';
 import { claimNames, ordinalsOf } from '../../../../core/api/ordinal/members.ts';
 import { parseRanges, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { clusterByOrdinal } from './division.ts';
 import type { ClusterObservation } from './observation.ts';
 
 export const awaitsRestore = ({ set }: ClusterObservation) =>

@@ -2,30 +2,25 @@
 // belongs to one cluster, and passes to another only when its pod was seen to be gone, or its
 // cluster is fenced.
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
-import type {
-  AnySet,
-  ClusterShare,
-  ClusterAssignment,
-} from '../../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf } from '../../../../core/api/ordinal/members.ts';
+import type { ClusterAssignment, ClusterShare } from '../../../../core/api/ordinal/any-set.ts';
 import {
-  formatOrdinals,
-  ordinalsIn,
-  parseOrdinals,
-  rangeContaining,
-} from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { ordinalOf, parsePodName } from '../identity.ts';
-import { startedMembersOf } from '../membership/started-members.ts';
-import { isMarkedFenced } from './fence-marks.ts';
-import {
-  contextsOf,
-  clusterSpecOf,
-  isGated,
-  membersIn,
+  clusterByOrdinal,
   clusterShareOf,
-  type ClusterObservation,
-} from './observation.ts';
+  clusterSpecOf,
+  contextsOf,
+  isFenced,
+  isGated,
+} from '../../../../core/api/ordinal/cluster-assignment.ts';
+import {
+  destinationOf,
+  isMarkedFenced,
+  liftsFence,
+} from '../../../../core/api/ordinal/fence-marks.ts';
+import { ordinalsOf } from '../../../../core/api/ordinal/members.ts';
+import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf, parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
+import { startedMembersOf } from '../membership/started-members.ts';
+import { membersIn, type ClusterObservation } from './observation.ts';
 
 /**
  * Positive if `a` comes from a later home cluster than `b`. Different homes never compare equal.
@@ -37,34 +32,6 @@ export function compareHomes(a: ClusterAssignment, b: ClusterAssignment): number
 
 export function isNewerAssignment(a: ClusterAssignment, b: ClusterAssignment | undefined): boolean {
   return !b || (compareHomes(a, b) || a.serial - b.serial) > 0;
-}
-
-/** The cluster of each ordinal. */
-export const clusterByOrdinal = memoized(
-  (division: ClusterAssignment): ReadonlyMap<number, string> =>
-    new Map(
-      division.clusters.flatMap(({ context, ordinals }) =>
-        ordinalsIn(parseOrdinals(ordinals)).map((ordinal) => [ordinal, context] as const),
-      ),
-    ),
-);
-
-export const isFenced = (division: ClusterAssignment, context: string): boolean =>
-  clusterShareOf(division, context)?.fencedBy !== undefined;
-
-/**
- * The cluster where a member should end up. A fenced cluster's members stay in the cluster that
- * took them over.
- */
-export function destinationOf(set: AnySet, division: ClusterAssignment, ordinal: number): string {
-  const asked = set.spec?.clusters?.find(({ ordinals }) =>
-    rangeContaining(parseOrdinals(ordinals), ordinal),
-  )?.context;
-  if (asked === undefined) return division.home;
-  if (!isFenced(division, asked) && !isMarkedFenced(set, asked)) return asked;
-  const holder = clusterByOrdinal(division).get(ordinal);
-  const stays = holder !== undefined && !isFenced(division, holder) && clusterSpecOf(set, holder);
-  return stays ? holder : division.home;
 }
 
 /** The clusters that are unreachable but not fenced. While there is one, no member moves. */
@@ -98,12 +65,6 @@ function withFence({ context, ordinals }: ClusterShare, fencedBy: ClusterShare['
 function fenceOf({ set, fencedByHook }: ClusterObservation, { context, fencedBy }: ClusterShare) {
   if (isMarkedFenced(set, context)) return 'Spec';
   return fencedBy ?? (fencedByHook.has(context) ? 'Hook' : undefined);
-}
-
-/** True if the set lets a fenced cluster have members again. */
-export function liftsFence(set: AnySet, { context, fencedBy }: ClusterShare): boolean {
-  const entry = clusterSpecOf(set, context);
-  return !isMarkedFenced(set, context) && (fencedBy !== 'Hook' || !entry || entry.fenced === false);
 }
 
 /**

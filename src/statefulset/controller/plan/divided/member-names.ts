@@ -14,14 +14,11 @@ import {
   type ClusterAssignment,
   ORDINAL_GROUP,
 } from '../../../../core/api/ordinal/any-set.ts';
+import { clusterByOrdinal, isFenced } from '../../../../core/api/ordinal/cluster-assignment.ts';
+import { isMarkedFenced } from '../../../../core/api/ordinal/fence-marks.ts';
+import { ordinalOf, parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import { isReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { ordinalOf, parsePodName } from '../identity.ts';
-import { clusterByOrdinal, isFenced } from './division.ts';
-import { isMarkedFenced } from './fence-marks.ts';
 import { type ClusterObservation, membersIn } from './observation.ts';
-
-/** The condition that says why the names of members in other clusters do not resolve here. */
-export const MEMBER_NAMES_MISSING_CONDITION = 'MemberNamesMissing';
 
 /** The slices of a set are found by these labels. Kubernetes ignores those of other managers. */
 export const sliceLabelsOf = (set: AnySet) => ({

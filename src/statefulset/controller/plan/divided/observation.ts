@@ -6,9 +6,9 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { matches } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet, ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
-import { ordinalOf } from '../identity.ts';
 import { type BudgetReport, otherBudgets } from '../membership/other-budgets.ts';
 
 /** One cluster's objects, read directly from its API server. */
@@ -44,18 +44,6 @@ export interface ClusterObservation {
   readonly fencedByHook: ReadonlySet<string>;
   readonly nowMs: number;
 }
-
-/** All clusters of a set: those in its division, followed by new ones from its spec. */
-export function contextsOf({ spec }: AnySet, division: ClusterAssignment | undefined): string[] {
-  const all = [...(division?.clusters ?? []), ...(spec?.clusters ?? [])];
-  return [...new Set(all.map(({ context }) => context))];
-}
-
-export const clusterSpecOf = ({ spec }: AnySet, name: string) =>
-  spec?.clusters?.find(({ context }) => context === name);
-
-export const clusterShareOf = (division: ClusterAssignment | undefined, name: string) =>
-  division?.clusters.find(({ context }) => context === name);
 
 /** The pods of a cluster that are the set's, or are about to be adopted. */
 export function membersIn({ set, seen }: ClusterObservation, context: string): Pod[] {
@@ -95,12 +83,3 @@ export function reportOnAllBudgets(observation: ClusterObservation): BudgetRepor
 
 export const podsWithOrdinal = (pods: readonly Pod[], ordinal: number) =>
   pods.filter((pod) => ordinalOf(pod) === ordinal);
-
-/**
- * A scheduling gate that holds a new pod until a later sync confirms that it is in the right
- * cluster. It is needed because a create request that timed out may still take effect much later.
- */
-export const PLACEMENT_GATE = 'apps.ordinal.dev/placed';
-
-export const isGated = ({ spec }: Pod): boolean =>
-  spec?.schedulingGates?.some(({ name }) => name === PLACEMENT_GATE) === true;

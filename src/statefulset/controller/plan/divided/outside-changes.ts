@@ -12,17 +12,20 @@ import {
   ORDINAL_GROUP,
   LAST_COPIED,
 } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  CHANGE_DISCARDED,
+  CHANGED_OUTSIDE_HOME,
+} from '../../../../core/api/ordinal/condition-names.ts';
+import {
+  annotatedFences,
+  FENCED_CLUSTERS_ANNOTATION,
+  isMarkedFenced,
+} from '../../../../core/api/ordinal/fence-marks.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { annotatedFences, FENCED_CLUSTERS_ANNOTATION, isMarkedFenced } from './fence-marks.ts';
 import type { ClusterObservation } from './observation.ts';
-
-export const CHANGED_OUTSIDE_HOME = 'ChangedOutsideHome';
 
 /** The UID and the generation of the set that the copy was last made from. */
 const HOME_VERSION = `${ORDINAL_GROUP}/home-version`;
-/** Stays on a reverted copy until the home changes the spec, or a user removes it. */
-export const CHANGE_DISCARDED = `${ORDINAL_GROUP}/change-discarded`;
-
 const identityOf = ({ metadata }: AnySet) => `${metadata.uid},${metadata.generation}`;
 const versionOf = (generation: number | undefined, set: AnySet) =>
   [generation ?? 1, ...annotatedFences(set)].join();
@@ -34,14 +37,6 @@ const versionOf = (generation: number | undefined, set: AnySet) =>
 export function specOfCopies({ spec }: AnySet, { home }: ClusterAssignment): AnySet['spec'] {
   const clusters = spec?.clusters ?? [{ context: home, ordinals: '0-999999999' }];
   return spec && { ...spec, clusters };
-}
-
-/** The home that would discard a change of this set. Undefined unless the set is a copy. */
-export function discardingHomeOf(set: AnySet): string | undefined {
-  const { division, cluster } = set.status ?? {};
-  // A copy that has fenced its home is about to become the home.
-  const isCopy = division && division.home !== cluster && !isMarkedFenced(set, division.home);
-  return isCopy ? division.home : undefined;
 }
 
 /** A copy of an earlier release has no record, and one that a user has created has no division. */

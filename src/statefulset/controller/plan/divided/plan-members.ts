@@ -3,10 +3,18 @@
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  clusterByOrdinal,
+  isFenced,
+  isGated,
+  PLACEMENT_GATE,
+} from '../../../../core/api/ordinal/cluster-assignment.ts';
+import { destinationOf } from '../../../../core/api/ordinal/fence-marks.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { withAcceptance } from '../acceptance/stalled-set.ts';
-import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
+import { OVERRIDE_ANNOTATION } from '../identity.ts';
 import { allowsEviction } from '../membership/other-budgets.ts';
 import { buildMemberPod } from '../new-pod.ts';
 import { plan } from '../plan.ts';
@@ -14,21 +22,13 @@ import type { Action, Plan, Snapshot, MemberTask } from '../snapshot.ts';
 import { dueClaimEdits, withClaimEdits } from '../volumes/claim-edits.ts';
 import { claimWritesOf, type ClaimWrite } from '../volumes/claim-writes.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
-import {
-  compareHomes,
-  destinationOf,
-  clusterByOrdinal,
-  isFenced,
-  unfencedUnreachableClusters,
-} from './division.ts';
+import { compareHomes, unfencedUnreachableClusters } from './division.ts';
 import { minAvailableByCluster } from './floors.ts';
 import {
-  isGated,
   membersIn,
   otherBudgetsIn,
-  PLACEMENT_GATE,
-  type ClusterObservation,
   podsWithOrdinal,
+  type ClusterObservation,
 } from './observation.ts';
 
 export interface MemberPlacementInput {

@@ -8,34 +8,31 @@ import {
   type ClusterReport,
   isDividedSet,
 } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  clusterByOrdinal,
+  clusterShareOf,
+  clusterSpecOf,
+  contextsOf,
+} from '../../../../core/api/ordinal/cluster-assignment.ts';
+import { LINK_MISSING } from '../../../../core/api/ordinal/condition-names.ts';
+import { isMarkedFenced } from '../../../../core/api/ordinal/fence-marks.ts';
 import { claimNames } from '../../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
   parseOrdinals,
   rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
 import { awaitedMembersInCluster } from './awaited-members.ts';
-import { clusterByOrdinal } from './division.ts';
-import { isMarkedFenced } from './fence-marks.ts';
-import {
-  contextsOf,
-  clusterSpecOf,
-  membersIn,
-  clusterShareOf,
-  type ClusterObservation,
-} from './observation.ts';
+import { membersIn, type ClusterObservation } from './observation.ts';
 
 export const CLUSTERS_READY = 'ClustersReady';
 
-/** What a copy reports about a home cluster that was rebuilt, or whose set was removed by force. */
-export const HOME_LACKS_SET = 'the home cluster has no such set';
-
 /** The link problems that block an otherwise valid set. */
 export function linkFaults({ self, set, seen, silent }: ClusterObservation): string[] {
-  if (self === '') return ['spec.clusters: there is no link to any of them: see ordinal link'];
+  if (self === '') return ['spec.clusters: there is no link to any of them: see `ordinal link`'];
   const division = set.status?.division;
   const faults = (set.spec?.clusters ?? []).flatMap(({ context }, at) => {
     const path = `spec.clusters[${at}].context`;
@@ -49,7 +46,7 @@ export function linkFaults({ self, set, seen, silent }: ClusterObservation): str
     const isUnknown =
       silent.get(context)?.cause === 'NotLinked' && !clusterShareOf(division, context);
     if (!isUnknown || isMarkedFenced(set, context) || context === self) return [];
-    return [`${path}: there is no link to ${JSON.stringify(context)}: see ordinal link`];
+    return [`${path}: there is no link to ${JSON.stringify(context)}: see \`ordinal link\``];
   });
   if (faults.length > 0 || !set.spec?.clusters || clusterSpecOf(set, self)) return faults;
   return [`spec.clusters: this cluster, ${self}, must be one of them; it needs no ordinals`];
@@ -156,12 +153,6 @@ function startFailureOf(pod: Pod): string | undefined {
   const cause = causes.find((candidate) => candidate?.message);
   return cause && `${nameOf(pod)}: ${cause.message}`;
 }
-
-export const LINK_MISSING = 'LinkMissing';
-
-/** The two clusters that the message of `LinkMissing` begins with. */
-export const unlinkedClustersIn = (message: string) =>
-  /^(.+?) cannot reach (.+?) \(/.exec(message)?.slice(1);
 
 /** The home sees only its own links, so it goes by what the copies report about each other. */
 function missingLinkOf({ self, set, seen }: ClusterObservation, own: readonly ClusterReport[]) {

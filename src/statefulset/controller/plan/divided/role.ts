@@ -1,16 +1,15 @@
 // Determines a set's home cluster, which makes its decisions (OS-705 … OS-707). The newest division
 // names it, and each cluster stores that division in the set's status.
 import type { ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
-import { formatTime } from '../../../../core/base/pure/time.ts';
 import {
-  compareHomes,
   clusterByOrdinal,
+  clusterSpecOf,
   isFenced,
-  isNewerAssignment,
-  unfencedUnreachableClusters,
-} from './division.ts';
-import { isMarkedFenced } from './fence-marks.ts';
-import { clusterSpecOf, type ClusterObservation } from './observation.ts';
+} from '../../../../core/api/ordinal/cluster-assignment.ts';
+import { isMarkedFenced } from '../../../../core/api/ordinal/fence-marks.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+import { compareHomes, isNewerAssignment, unfencedUnreachableClusters } from './division.ts';
+import type { ClusterObservation } from './observation.ts';
 
 export type DividedRole =
   /**

@@ -5,8 +5,8 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { ordinalOf } from '../identity.ts';
 import type { EngineOptions, Plan, Snapshot, PlanStage } from '../snapshot.ts';
 import { addGuard, fencedSecondsOf } from './guard-container.ts';
 

@@ -4,17 +4,18 @@
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { HANDED_OVER_ANNOTATION } from '../../../../core/api/ordinal/any-set.ts';
+import { isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
+import { isInUpdateRange } from '../../../../core/api/ordinal/update-reach.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import type { FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
 import { isBuiltBySet } from '../membership/hook-target.ts';
-import { isLeaving, hookAction } from '../membership/hooks.ts';
+import { hookAction } from '../membership/hooks.ts';
 import { budgetsSelectingPod, otherBudgets } from '../membership/other-budgets.ts';
-import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Snapshot, PlanStage } from '../snapshot.ts';
-import { isLeaderPod } from './leader-record.ts';
 
 /**
  * The minimum time between two hand-overs by the same pod. The hook chooses the new leader, so two

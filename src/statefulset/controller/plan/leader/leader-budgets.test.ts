@@ -5,8 +5,8 @@ import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/ty
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { controllerReference } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { POD_NAME_LABEL } from '../../../../core/api/ordinal/pod-identity.ts';
 import { budgetSelectsLabels } from '../../../../core/workload/plan/budgets.ts';
-import { POD_NAME_LABEL } from '../identity.ts';
 import { buildMember, buildSet } from '../testing/set-builder.ts';
 import {
   budgetWrites,

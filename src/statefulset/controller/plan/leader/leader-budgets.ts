@@ -12,9 +12,9 @@ import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { POD_NAME_LABEL } from '../../../../core/api/ordinal/pod-identity.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
-import { POD_NAME_LABEL } from '../identity.ts';
 import { isBudgetOf } from '../membership/other-budgets.ts';
 import type { Plan } from '../snapshot.ts';
 

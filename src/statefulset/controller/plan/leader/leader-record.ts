@@ -1,11 +1,10 @@
 // Which pod leads, and its record in `status.leader`, which a restarted controller reads (OS-326).
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { matches } from '../../../../core/api/meta/labels.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 
 export type LeaderRecord = NonNullable<AnySetStatus['leader']>;
 
@@ -36,10 +35,4 @@ const RIVALS_MS_MAX = 10_000;
 export function rivalLeadersDueMs(record: LeaderRecord | undefined): number | undefined {
   const sinceMs = parseTime(record?.rivalsTime);
   return sinceMs === undefined ? undefined : sinceMs + RIVALS_MS_MAX;
-}
-
-/** True for the pod that has the labels of the leader. */
-export function isLeaderPod({ spec }: AnySet, { metadata }: Pod): boolean {
-  const selector = spec?.leader && parsedSelector(spec.leader.selector);
-  return selector !== undefined && matches(selector, metadata.labels);
 }

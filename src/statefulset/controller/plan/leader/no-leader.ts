@@ -4,13 +4,10 @@ import { formatSelector } from '../../../../core/api/meta/labels.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { MOVE_ANNOTATION } from '../../../../core/api/ordinal/move-record.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { isLeaderPod } from './leader-record.ts';
-
-/** The type and the reason of the condition. */
-export const NO_LEADER = 'NoLeader';
 
 /** An election takes less time than this. */
 const LEADERLESS_MS_MAX = 60_000;

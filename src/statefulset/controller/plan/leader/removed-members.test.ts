@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import { isSurgeMember } from '../../../../core/api/ordinal/pod-identity.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { isSurgeMember } from '../identity.ts';
 import {
   buildOrdinalSet,
   claimOwners,

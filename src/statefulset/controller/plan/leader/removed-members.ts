@@ -5,19 +5,19 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { hasLeft, hasYetToLeave, isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import {
+  isSurgeMember,
+  ordinalOf,
+  parsePodName,
+} from '../../../../core/api/ordinal/pod-identity.ts';
+import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { claimsOfOrdinal } from '../claim-changes.ts';
-import { isSurgeMember, ordinalOf, parsePodName } from '../identity.ts';
-import { hasLeft, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
 import { pendingLeaves } from '../membership/restart-to-leave.ts';
 import { hasOutdatedCrd } from '../outdated-crd.ts';
-import {
-  blocksCreation,
-  claimMatchesPolicy,
-  claimWithPolicy,
-  retentionPolicy,
-} from '../retention.ts';
+import { blocksCreation, claimMatchesPolicy, claimWithPolicy } from '../retention.ts';
 import { withSurge } from '../rollout/surge.ts';
 import type { Plan, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { podWaitKey, setWaitKey, waitTargetOf } from '../waits/waits.ts';

@@ -4,17 +4,18 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { hasYetToLeave, isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { parseRanges } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import { awaitsHandOver, hasYetToLeave, isLeaving } from '../membership/hooks.ts';
+import { awaitsHandOver } from '../membership/hooks.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { GATES } from '../waits/gates.ts';
 import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
-import { isLeaderPod } from './leader-record.ts';
 
 /** How long a set that has lost its leader gets to elect a new one. */
 export const ELECTION_MS = 30_000;

@@ -2,15 +2,15 @@
 // quorum. A member that this quorum needs therefore stays until the join has succeeded (OS-340).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { brokenFromMs, cannotRun } from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import { listedOrdinals } from '../ordinals.ts';
-import { brokenFromMs, cannotRun } from '../rollout/pod-health.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
-import { isLeaving } from './hooks.ts';
 import { joinedMembers } from './join.ts';
 
 /** The wait of a condemned pod without which a new member could never join. */

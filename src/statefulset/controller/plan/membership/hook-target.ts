@@ -3,9 +3,9 @@ import type { Pod, PodTemplateSpec } from '../../../../core/api/generated/types.
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { SetHook } from '../../../../core/api/ordinal/any-set.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { podNamePrefix } from '../../../../core/workload/plan/pod-template.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
-import { templateAtRevision } from '../revisions.ts';
+import { templateAtRevision } from '../../../../core/workload/plan/revision-data.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 type Source = Pick<Snapshot, 'set'> & Partial<Pick<Snapshot, 'revisions'>>;

@@ -3,54 +3,25 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  CANCEL_LEAVE,
+  HOOK_DONE,
+  HOOK_DONE_AT,
+  isLeaveCancelled,
+  isLeaving,
+  LEAVE_FAILED,
+  LEAVING_ANNOTATION,
+} from '../../../../core/api/ordinal/hook-marks.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { skipsLeave } from '../../../../core/api/ordinal/skip-leave.ts';
 import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { ordinalOf } from '../identity.ts';
-import { isLeaderPod } from '../leader/leader-record.ts';
 import type { Action, HookCall, Snapshot, PlanStage } from '../snapshot.ts';
 import { isBuiltBySet, withDefaultHookContainer } from './hook-target.ts';
-import { skipsLeave } from './skip-leave.ts';
 
-/**
- * The annotation on a pod whose `leave` hook has started. The hook is retried until it succeeds or
- * is cancelled.
- */
-export const LEAVING_ANNOTATION = 'apps.ordinal.dev/leaving';
-/** On a leaving pod: when the hook failed, and what it reported. */
-export const LEAVE_FAILED = 'apps.ordinal.dev/leave-failed';
-/** Set by the user on a leaving pod, to keep the member and its data (OS-308). */
-export const CANCEL_LEAVE = 'apps.ordinal.dev/cancel-leave';
-/** The annotation on a pod that identifies its last successful hook call. */
-export const HOOK_DONE = 'apps.ordinal.dev/hook-done';
-/** On a pod: the time of the last successful call. */
-export const HOOK_DONE_AT = 'apps.ordinal.dev/hook-done-at';
 const HAND_OVER = 'hand-over ';
-
-export function isLeaving(set: AnySet, { metadata }: Pod): boolean {
-  return set.kind === 'OrdinalSet' && metadata.annotations?.[LEAVING_ANNOTATION] !== undefined;
-}
-
-/** True if the member's `leave` hook has succeeded, so that only its pod and PVCs remain. */
-export const hasLeft = ({ metadata }: Pod) => metadata.annotations?.[HOOK_DONE] === 'leave';
-
-/**
- * True if the set has a `leave` hook that has not yet succeeded in this pod. Until then, the
- * member's data may exist nowhere else.
- */
-export const hasYetToLeave = ({ spec }: AnySet, pod: Pod) =>
-  spec?.hooks?.leave !== undefined && !hasLeft(pod);
-
-/**
- * True if the user has cancelled the leave. A cancellation counts only while the spec includes the
- * member and the hook has not succeeded.
- */
-export function isLeaveCancelled(set: AnySet, pod: Pod): boolean {
-  const isAsked = pod.metadata.annotations?.[CANCEL_LEAVE] === 'true';
-  return (
-    isAsked && isLeaving(set, pod) && !hasLeft(pod) && desiredOrdinals(set).isMember(ordinalOf(pod))
-  );
-}
 
 /**
  * Builds the call that cancels a leave and runs `hooks.join`. It is a hook call even without that

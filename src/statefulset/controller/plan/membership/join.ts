@@ -3,6 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { HOOK_DONE, isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
@@ -10,14 +11,14 @@ import {
   parseRanges,
   rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { ordinalOf } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
 import type { HookCall, Snapshot } from '../snapshot.ts';
 import { volumeReplacementStepOf } from '../volumes/replacement.ts';
 import { waitForSelf, podWaitKey } from '../waits/waits.ts';
 import { isBuiltBySet } from './hook-target.ts';
-import { HOOK_DONE, isLeaving, hookAction } from './hooks.ts';
+import { hookAction } from './hooks.ts';
 
 const knownMembers = memoized(({ status }: AnySet) => parseRanges(status?.members?.split(',')));
 

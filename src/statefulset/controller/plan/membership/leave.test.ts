@@ -2,6 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  CANCEL_LEAVE,
+  HOOK_DONE,
+  LEAVE_FAILED,
+  LEAVING_ANNOTATION,
+} from '../../../../core/api/ordinal/hook-marks.ts';
 import { withReadiness } from '../rollout/conditions.ts';
 import {
   buildOrdinalSet,
@@ -22,7 +28,6 @@ import {
   OLD_REVISION,
   type PodCondition,
 } from '../testing/set-builder.ts';
-import { CANCEL_LEAVE, HOOK_DONE, LEAVE_FAILED, LEAVING_ANNOTATION } from './hooks.ts';
 
 const hooks = { leave: { command: ['leave'] }, join: { command: ['join'] } };
 const CLAIMS = [0, 1, 2].map((ordinal) => storedClaim(`data-web-${ordinal}`));

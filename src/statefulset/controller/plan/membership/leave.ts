@@ -5,24 +5,24 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  CANCEL_LEAVE,
+  hasLeft,
+  isLeaveCancelled,
+  isLeaving,
+  LEAVE_FAILED,
+  LEAVING_ANNOTATION,
+} from '../../../../core/api/ordinal/hook-marks.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import {
   formatOrdinals,
   ordinalsIn,
   parseOrdinals,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { ordinalOf } from '../identity.ts';
-import { retentionPolicy } from '../retention.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
 import type { Snapshot, PlanStage } from '../snapshot.ts';
 import { migrationClaimName } from '../volumes/migration.ts';
-import {
-  isLeaveCancelled,
-  CANCEL_LEAVE,
-  hasLeft,
-  isLeaving,
-  LEAVE_FAILED,
-  LEAVING_ANNOTATION,
-} from './hooks.ts';
 
 /** The ordinals in `status.leavingMembers` that have no pod but still have a PVC. */
 export function leavingWithoutPod({ set, pods, claim }: Snapshot): number[] {

@@ -4,9 +4,9 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { matches } from '../../../../core/api/meta/labels.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { templateAtRevision } from '../../../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
-import { templateAtRevision } from '../revisions.ts';
 import { revisionNamed } from '../rollout/history.ts';
 import type { Snapshot } from '../snapshot.ts';
 

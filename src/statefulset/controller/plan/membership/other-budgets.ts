@@ -14,12 +14,6 @@ import type { Snapshot } from '../snapshot.ts';
 /** On a PDB: the name of its set, which identifies it even after `--cascade=orphan`. */
 export const BUDGET_SET_ANNOTATION = 'apps.ordinal.dev/made-for';
 
-/**
- * The condition on a set that has `minAvailable` but no PDB of its own, because a third-party PDB
- * selects its pods.
- */
-export const OTHER_BUDGET_CONDITION = 'OtherDisruptionBudget';
-
 /** True for a budget that the set controls, or that an earlier set of its name has left behind. */
 export function isBudgetOf(set: AnySet, budget: PodDisruptionBudget): boolean {
   const controller = controllerOf(budget);

@@ -4,15 +4,15 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { ordinalOf } from '../identity.ts';
-import { isLeaderPod } from '../leader/leader-record.ts';
 import { electionLeftMs, takeOverWait } from '../leader/take-over.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { joinFirstWait } from './awaited-join.ts';
-import { isLeaving } from './hooks.ts';
 import { leaveWait, mustStartToLeave } from './restart-to-leave.ts';
 
 /** A pod that still exists this long after its grace period is assumed to be on a lost node. */

@@ -4,30 +4,33 @@
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import {
   claimNames,
   desiredOrdinals,
   isBeyondReplicas,
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { skipsLeave } from '../../../../core/api/ordinal/skip-leave.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
-import { withGuard } from '../fencing/fence.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
-import type { Member } from '../member.ts';
-import { buildMemberPod, matchesOverridesAndVolumes } from '../new-pod.ts';
-import { failsToStart, hasPassedStartup } from '../rollout/failed-revision.ts';
-import { historyOf, revisionNamed } from '../rollout/history.ts';
-import { waitsForNode } from '../rollout/pending-pods.ts';
-import { mayFitOtherNodes } from '../rollout/placement.ts';
 import {
+  cannotRun,
+  failsToStart,
+  hasPassedStartup,
   isBroken,
   isFlapping,
   problemOf,
-  cannotRun,
   runningSteadilyFromMs,
-} from '../rollout/pod-health.ts';
+  waitsForNode,
+} from '../../../../core/workload/plan/pod-health.ts';
+import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
+import { withGuard } from '../fencing/fence.ts';
+import type { Member } from '../member.ts';
+import { buildMemberPod, matchesOverridesAndVolumes } from '../new-pod.ts';
+import { historyOf, revisionNamed } from '../rollout/history.ts';
+import { mayFitOtherNodes } from '../rollout/placement.ts';
 import type {
   Action,
   Snapshot,
@@ -37,9 +40,7 @@ import type {
   Wait,
 } from '../snapshot.ts';
 import { waitForSelf, podWaitKey } from '../waits/waits.ts';
-import { isLeaving } from './hooks.ts';
 import { leaveFailure, withLeavingMark } from './leave.ts';
-import { skipsLeave } from './skip-leave.ts';
 import { currentStartedMembers } from './started-members.ts';
 
 export interface PendingLeave {

@@ -2,17 +2,16 @@
 // `hooks.leave` when it is removed, whatever has happened to its pod (OS-307).
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import { hasLeft, isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { MOVE_ANNOTATION } from '../../../../core/api/ordinal/move-record.ts';
-import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { formatOrdinals, listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { skipsLeave } from '../../../../core/api/ordinal/skip-leave.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
+import { hasStarted } from '../../../../core/workload/plan/pod-health.ts';
 import { readyLongEnoughAtMs } from '../../../../core/workload/plan/working-pods.ts';
-import { ordinalOf } from '../identity.ts';
-import { listedOrdinals } from '../ordinals.ts';
-import { hasStarted } from '../rollout/pod-health.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { hasLeft, isLeaving } from './hooks.ts';
-import { skipsLeave } from './skip-leave.ts';
 
 /**
  * The members that the status records as started. It falls back to `status.members`, because

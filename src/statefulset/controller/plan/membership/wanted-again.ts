@@ -1,13 +1,14 @@
 // Plans a member that is back in the spec after it has begun to leave (OS-308).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { hasLeft, isLeaveCancelled } from '../../../../core/api/ordinal/hook-marks.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { claimChanges } from '../claim-changes.ts';
-import { ordinalOf } from '../identity.ts';
 import { mayHoldOnlyCopy, takeOverWait } from '../leader/take-over.ts';
 import type { Member, MemberDecision } from '../member.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
 import { waitForSelf, podWaitKey, podWait } from '../waits/waits.ts';
-import { isLeaveCancelled, deletionOrHookAction, hasLeft } from './hooks.ts';
+import { deletionOrHookAction } from './hooks.ts';
 
 /**
  * OS-308: plans a member that has begun to leave although the spec includes it again. It continues

@@ -4,10 +4,10 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
+import { problemOf } from '../../../../core/workload/plan/pod-health.ts';
 import type { Action, Plan, Snapshot, Wait } from '../snapshot.ts';
 import type { GateName } from '../waits/gates.ts';
 import { podWait } from '../waits/waits.ts';
-import { problemOf } from './pod-health.ts';
 
 /**
  * A change of only the message is written to the status once the rollout has made no progress for

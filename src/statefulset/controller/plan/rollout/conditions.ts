@@ -14,22 +14,27 @@ import type {
   AnySetStatus,
 } from '../../../../core/api/ordinal/any-set.ts';
 import {
+  CHANGED_OUTSIDE_HOME,
+  NO_LEADER,
+  OTHER_BUDGET_CONDITION,
+  SYNC_FAILED,
+  UNKNOWN_FIELDS,
+} from '../../../../core/api/ordinal/condition-names.ts';
+import {
   desiredOrdinals,
   isBeyondReplicas,
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
-import { ordinalsIn, parseOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import {
+  listedOrdinals,
+  ordinalsIn,
+  parseOrdinals,
+} from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { CHANGED_OUTSIDE_HOME } from '../divided/outside-changes.ts';
 import { rivalLeadersDueMs } from '../leader/leader-record.ts';
-import { NO_LEADER, noLeaderDueMs, noLeaderMessage } from '../leader/no-leader.ts';
-import { OTHER_BUDGET_CONDITION, type BudgetReport } from '../membership/other-budgets.ts';
-import { listedOrdinals } from '../ordinals.ts';
-
-export const SYNC_FAILED = 'SyncFailed';
-
-export const UNKNOWN_FIELDS = 'UnknownFields';
+import { noLeaderDueMs, noLeaderMessage } from '../leader/no-leader.ts';
+import type { BudgetReport } from '../membership/other-budgets.ts';
 
 const SUMMARY = [
   'Ready',

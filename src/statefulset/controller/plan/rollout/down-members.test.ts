@@ -1,7 +1,7 @@
 // Which members get a new revision while some are down.
 import { describe, expect, it } from 'vitest';
 import type { AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { revisionOf } from '../identity.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { buildOrdinalSet, createdPods, members, planForPods } from '../testing/rules-test-kit.ts';
 import {
   actionTexts,

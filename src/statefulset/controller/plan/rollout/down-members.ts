@@ -10,6 +10,12 @@
 import type { ControllerRevision } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { recordedRollout } from '../../../../core/api/ordinal/restored-revisions.ts';
+import { isBelowPartition, isInUpdateRange } from '../../../../core/api/ordinal/update-reach.ts';
+import {
+  healthOf,
+  isBroken,
+  runningSteadilyFromMs,
+} from '../../../../core/workload/plan/pod-health.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { isPausedByStall } from '../acceptance/stalled-set.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
@@ -20,8 +26,6 @@ import { reasonOf } from './down-reasons.ts';
 import { firstToTry, mayRecover } from './first-to-try.ts';
 import { holdEndsOf, type HoldEnd } from './held-back.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
-import { cannotRun, isBroken, isFlapping, runningSteadilyFromMs } from './pod-health.ts';
-import { isBelowPartition, isInUpdateRange } from './reach.ts';
 import { isDownAndOutdated, trialOf, type Trial } from './trial.ts';
 import { cannotStart } from './unstartable.ts';
 import { verifyFailureOf } from './verify.ts';
@@ -113,7 +117,7 @@ export function crashingMember(
   downMembers: DownMembers | undefined,
 ): Member | undefined {
   return downMembers?.trial.unproven.find(
-    ({ pod, isDeleting }) => pod && !isDeleting && (cannotRun(pod) || isFlapping(pod, nowMs)),
+    ({ pod, isDeleting }) => pod && !isDeleting && healthOf(pod, nowMs).holdsRollout,
   );
 }
 

@@ -2,24 +2,24 @@
 // The first one that applies decides. OS-302 has the same table.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
+import {
+  brokenFromMs,
+  cannotRun,
+  isBroken,
+  isOnlyPending,
+  waitsForNode,
+} from '../../../../core/workload/plan/pod-health.ts';
 import { isPending, isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { pendingLeaves } from '../membership/restart-to-leave.ts';
 import { mayBeNeeded } from './first-to-try.ts';
 import { isGroupAwaitingUpdate } from './group.ts';
 import type { HoldEnd } from './held-back.ts';
 import { historyOf } from './history.ts';
-import {
-  editMayHelp,
-  hasLostVolume,
-  isLeftBehind,
-  isOnlyPending,
-  waitsForNode,
-} from './pending-pods.ts';
+import { editMayHelp, hasLostVolume, isLeftBehind } from './pending-pods.ts';
 import { mayFitOtherNodes } from './placement.ts';
-import { brokenFromMs, cannotRun, isBroken } from './pod-health.ts';
 import { isDownAndOutdated, quorumSizeOf, type Trial } from './trial.ts';
 import { cannotStart } from './unstartable.ts';
 

@@ -1,7 +1,7 @@
 // Proofs of sets that are updated one after the other.
 import { describe, expect, it } from 'vitest';
 import type { AnyRollingUpdate, AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { revisionOf } from '../identity.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { createdPods, planForPods, members } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildSet, waitTexts } from '../testing/set-builder.ts';
 

@@ -4,10 +4,13 @@ import type { ControllerRevision } from '../../../../core/api/generated/types.ts
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
-import { recordedRollout } from '../../../../core/api/ordinal/restored-revisions.ts';
+import { listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import {
+  recordedRevisions,
+  recordedRollout,
+} from '../../../../core/api/ordinal/restored-revisions.ts';
 import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { listedOrdinals } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 export interface RolloutHistory {
@@ -25,17 +28,13 @@ export interface RolloutHistory {
 
 const parsed = memoizedPair((set: AnySet, update: string): RolloutHistory => {
   const recorded = recordedRollout(set) ?? {};
-  const { revision = update, updated, working, previous = [] } = recorded;
-  const revisions = new Map<number, string>();
-  for (const entry of [...previous, { revision, members: updated }]) {
-    for (const ordinal of listedOrdinals(entry.members)) revisions.set(ordinal, entry.revision);
-  }
+  const { revision = update, updated, working } = recorded;
   const ofThisRollout = (list: string | undefined) =>
     listedOrdinals(revision === update ? list : undefined);
   return {
     updated: ofThisRollout(updated),
     working: ofThisRollout(working),
-    revisions,
+    revisions: recordedRevisions(recorded, update),
     quorumLostMs: revision === update ? parseTime(recorded.quorumLostTime) : undefined,
   };
 });

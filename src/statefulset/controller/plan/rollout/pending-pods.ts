@@ -4,27 +4,21 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { uidOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { progressDeadlineSeconds } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
+import {
+  brokenFromMs,
+  pastPendingFromMs,
+  runningSteadilyFromMs,
+  waitsForNode,
+} from '../../../../core/workload/plan/pod-health.ts';
 import { isPending } from '../../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
-import { ordinalOf } from '../identity.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { mayFitOtherNodes } from './placement.ts';
-import { brokenFromMs, cannotRun, pastPendingFromMs, runningSteadilyFromMs } from './pod-health.ts';
 import { waitsForDroppedVolume } from './unstartable.ts';
-
-/** The same default as for a Deployment. */
-const DEADLINE_SECONDS = 600;
-
-export const progressDeadlineSeconds = ({ spec }: AnySet) =>
-  spec?.progressDeadlineSeconds ?? DEADLINE_SECONDS;
-
-export const waitsForNode = (pod: Pod) => isPending(pod) && !pod.spec?.nodeName;
-
-/** True if the pod is Pending, and none of its containers reports an error. */
-export const isOnlyPending = (pod: Pod) => waitsForNode(pod) || (isPending(pod) && !cannotRun(pod));
 
 export const hasLostVolume = ({ set, claim, lostForMs }: Snapshot, pod: Pod) =>
   claimNames(set, ordinalOf(pod))

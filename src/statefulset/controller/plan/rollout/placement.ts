@@ -5,10 +5,10 @@ import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
+import { templateAtRevision } from '../../../../core/workload/plan/revision-data.ts';
 import { matchesOverridesAndVolumes } from '../new-pod.ts';
-import { templateAtRevision } from '../revisions.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { revisionNamed } from './history.ts';
 

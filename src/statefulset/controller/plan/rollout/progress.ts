@@ -1,32 +1,35 @@
 // Reports the progress of an OrdinalSet's update in its status (OS-303 … OS-306).
 import { findCondition, setCondition } from '../../../../core/api/meta/conditions.ts';
 import { formatSelector } from '../../../../core/api/meta/labels.ts';
-import type {
-  AnySet,
-  AnySetCondition,
-  AnySetStatus,
+import {
+  progressDeadlineSeconds,
+  type AnySet,
+  type AnySetCondition,
+  type AnySetStatus,
 } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  OTHER_BUDGET_CONDITION,
+  SYNC_FAILED,
+  UNKNOWN_FIELDS,
+} from '../../../../core/api/ordinal/condition-names.ts';
+import { listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { isInUpdateRange } from '../../../../core/api/ordinal/update-reach.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
+import { isStarting, problemOf } from '../../../../core/workload/plan/pod-health.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import type { Member } from '../member.ts';
 import { joinedMembers } from '../membership/join.ts';
 import { stillLeavingMessage } from '../membership/leave.ts';
-import { OTHER_BUDGET_CONDITION } from '../membership/other-budgets.ts';
 import { noSpareMemberMessage } from '../membership/quorum.ts';
 import { pendingLeaves, pendingLeaveMessage } from '../membership/restart-to-leave.ts';
-import { listedOrdinals } from '../ordinals.ts';
 import type { AbandonedMigration, Snapshot } from '../snapshot.ts';
 import { mayAdvanceRevision } from '../status.ts';
 import { abandonedMessage } from '../volumes/abandoned-migration.ts';
 import { podWait } from '../waits/waits.ts';
-import { SYNC_FAILED, UNKNOWN_FIELDS } from './conditions.ts';
-import { hasFailedMember, isStarting } from './failed-revision.ts';
+import { hasFailedMember } from './failed-revision.ts';
 import { groupSetToWaitFor } from './group.ts';
-import { progressDeadlineSeconds } from './pending-pods.ts';
 import { MEMBER_REPLACEMENT_WORK, type PendingWork } from './pending-work.ts';
-import { problemOf } from './pod-health.ts';
-import { isInUpdateRange } from './reach.ts';
 import { isResizable } from './resize.ts';
 import type { VerifyHookState } from './verify.ts';
 

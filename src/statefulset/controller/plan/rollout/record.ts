@@ -2,20 +2,19 @@
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
-import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { formatOrdinals, listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
+import { failsToStart, isFlapping } from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimsOfOrdinal } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
 import { keepsRevision } from '../membership/restart-to-leave.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
-import { listedOrdinals } from '../ordinals.ts';
 import type { Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
-import { startingMembers, failsToStart } from './failed-revision.ts';
+import { startingMembers } from './failed-revision.ts';
 import { quorumLostMs } from './held-back.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
-import { isFlapping } from './pod-health.ts';
 
 /**
  * Computes `status.rollout` as it will be after `stages`. It is stored before they are carried out.

@@ -6,10 +6,11 @@ import { PENDING } from '../../../../core/api/meta/kstatus.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { isStallReason } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import { SYNC_FAILED } from '../../../../core/api/ordinal/condition-names.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { FoundMembers } from '../find-members.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
 import type { Plan, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { countStatus } from '../status.ts';
 import {
@@ -20,7 +21,6 @@ import {
   waitTargetOf,
   waitsOfBlockedRanges,
 } from '../waits/waits.ts';
-import { SYNC_FAILED } from './conditions.ts';
 
 const PROGRESSING = 'Progressing';
 

@@ -4,19 +4,16 @@ import type { ControllerRevision, Pod } from '../../../../core/api/generated/typ
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { isStopped, type AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import {
+  cannotRun,
+  failsToStart,
+  isOnlyPending,
+  problemOf,
+} from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { revisionOf } from '../identity.ts';
+import { recordedFailure, ROLLOUT_FAILED } from '../../../../core/workload/plan/revision-data.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { failsToStart } from './failed-revision.ts';
-import { isOnlyPending } from './pending-pods.ts';
-import { cannotRun, problemOf } from './pod-health.ts';
-
-const ROLLOUT_FAILED = 'apps.ordinal.dev/rollout-failed';
-
-/** Why the last rollout of the revision failed; undefined if none is known to have failed. */
-export function recordedFailure({ metadata }: ControllerRevision): string | undefined {
-  return metadata.annotations?.[ROLLOUT_FAILED];
-}
 
 const patch = (value: string | null) => ({
   metadata: { annotations: { [ROLLOUT_FAILED]: value } },

@@ -2,23 +2,27 @@
 // update (OS-320), and are also used while the set has no leader (OS-321).
 import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import { isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import {
   desiredOrdinals,
   ordinalStart,
   ordinalsWithOffline,
 } from '../../../../core/api/ordinal/members.ts';
 import { parseRanges, type Range } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import {
+  EXTRA_ANNOTATION,
+  isSurgeMember,
+  ordinalOf,
+} from '../../../../core/api/ordinal/pod-identity.ts';
+import { isInUpdateRange } from '../../../../core/api/ordinal/update-reach.ts';
 import { memoizedPair } from '../../../../core/base/pure/memoize.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { podSummariesOf, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
-import { EXTRA_ANNOTATION, isSurgeMember, ordinalOf } from '../identity.ts';
 import { effectiveRevisionOf } from '../member.ts';
-import { isLeaving } from '../membership/hooks.ts';
 import { noSpareMemberMessage } from '../membership/quorum.ts';
 import type { Action, Snapshot, PlanStage } from '../snapshot.ts';
 import { maxUnavailableOf } from '../update.ts';
 import { groupSetToWaitFor } from './group.ts';
-import { isInUpdateRange } from './reach.ts';
 import { isResizable } from './resize.ts';
 
 /** Adds the surge replicas that the set needs now to the snapshot. */

@@ -1,17 +1,22 @@
 // An edit is first tried on one member. This file says what the updated members have shown so far,
 // which down-members.ts needs to decide about the others (OS-302).
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import {
+  isFlapping,
+  isSteadilyReady,
+  runningSteadilyFromMs,
+  strandedFromMs,
+} from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { needsMigration } from '../claims.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
 import { hasLostVolume } from './pending-pods.ts';
-import { isFlapping, runningSteadilyFromMs, strandedFromMs } from './pod-health.ts';
 import { verificationOf } from './verify.ts';
 
 export interface Trial {
@@ -84,10 +89,6 @@ export function quorumSizeOf({ set }: Pick<Snapshot, 'set'>, leaving = 0): numbe
   const { minAvailable = 'Majority', replicas = 1 } = set.spec ?? {};
   return quorumSize(minAvailable, replicas + leaving);
 }
-
-/** A pod that is ready only between its crashes does not count. */
-export const isSteadilyReady = (pod: Pod, nowMs: number) =>
-  isRunningReady(pod) && !isTerminating(pod) && !isFlapping(pod, nowMs);
 
 export function lacksQuorum(snapshot: Snapshot, members: readonly Member[]): boolean {
   const ready = members.filter(({ pod }) => pod && isSteadilyReady(pod, snapshot.nowMs));

@@ -3,13 +3,17 @@
 import type { Pod, PodSpec } from '../../../../core/api/generated/types.ts';
 import { findCondition, isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { SYNC_FAILED } from '../../../../core/api/ordinal/condition-names.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import {
+  brokenFromMs,
+  hasStarted,
+  isRefusedByKubelet,
+} from '../../../../core/workload/plan/pod-health.ts';
 import { isPending } from '../../../../core/workload/plan/pod-state.ts';
-import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { SYNC_FAILED } from './conditions.ts';
-import { brokenFromMs, hasStarted, isRefusedByKubelet } from './pod-health.ts';
 
 export function cannotStart({ set, nowMs }: Snapshot, { pod, podName }: Member): boolean {
   if (!pod) {

@@ -9,9 +9,9 @@ import {
   parseOrdinals,
   rangeContaining,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
-import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { hookAction } from '../membership/hooks.ts';
 import { joinCall } from '../membership/join.ts';

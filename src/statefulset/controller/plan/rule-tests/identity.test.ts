@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { StatefulSet } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { identityMatches, isMemberOf, parsePodName } from '../identity.ts';
+import { isMemberOf, parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
+import { identityMatches } from '../identity.ts';
 import { buildMemberPod } from '../new-pod.ts';
 import {
   buildSetWithClaims,

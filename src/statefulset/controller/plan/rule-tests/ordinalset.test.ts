@@ -2,8 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import type { OwnerReference, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  HOOK_DONE,
+  HOOK_DONE_AT,
+  LEAVING_ANNOTATION,
+} from '../../../../core/api/ordinal/hook-marks.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
-import { HOOK_DONE, HOOK_DONE_AT, LEAVING_ANNOTATION } from '../membership/hooks.ts';
 import {
   actionsOf,
   claimOwners,

@@ -7,17 +7,17 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import {
   dataText,
   revisionHash,
+  setAtRevision,
   sortRevisions,
 } from '../../../../core/workload/plan/revision-data.ts';
 import { buildMemberPod } from '../new-pod.ts';
 import {
-  isRevisionOfSet,
   buildRevision,
   currentRevisionOf,
   decideUpdateRevision,
+  isRevisionOfSet,
   revisionData,
   revisionsToTruncate,
-  setAtRevision,
 } from '../revisions.ts';
 import { createdPods, planForPods, parallel } from '../testing/rules-test-kit.ts';
 import { buildSet } from '../testing/set-builder.ts';

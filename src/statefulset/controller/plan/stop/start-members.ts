@@ -3,13 +3,22 @@
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  progressDeadlineSeconds,
+  type AnySetStatus,
+} from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, ordinalState, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
+import {
+  cannotRun,
+  failsToStart,
+  isOnlyPending,
+  waitsForNode,
+} from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
 import { withGuard } from '../fencing/fence.ts';
-import { ordinalOf, revisionOf } from '../identity.ts';
 import { noLeaderDueMs } from '../leader/no-leader.ts';
 import { claimReleaseTaskOf } from '../leader/removed-members.ts';
 import { hasWorkingLeader } from '../leader/take-over.ts';
@@ -17,16 +26,8 @@ import { joinCall } from '../membership/join.ts';
 import { withLeavingMark } from '../membership/leave.ts';
 import { terminationLeftMs } from '../membership/removal-order.ts';
 import { buildMemberPod } from '../new-pod.ts';
-import { failsToStart } from '../rollout/failed-revision.ts';
 import { withHeldBackMark } from '../rollout/held-back.ts';
-import {
-  editMayHelp,
-  hasLostVolume,
-  isOnlyPending,
-  progressDeadlineSeconds,
-  waitsForNode,
-} from '../rollout/pending-pods.ts';
-import { cannotRun } from '../rollout/pod-health.ts';
+import { editMayHelp, hasLostVolume } from '../rollout/pending-pods.ts';
 import type { MemberTask, PlanContribution, PlanStage, Snapshot } from '../snapshot.ts';
 import { isToBeReplaced } from '../volumes/replacement.ts';
 import { podWait } from '../waits/waits.ts';

@@ -2,10 +2,10 @@
 // that.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
-import { ordinalOf } from '../identity.ts';
-import { isLeaderPod } from '../leader/leader-record.ts';
+import { isOrdered } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { terminationLeftMs } from '../membership/removal-order.ts';
-import { isOrdered } from '../ordinals.ts';
 import type { MemberTask, PlanContribution, Snapshot, Wait } from '../snapshot.ts';
 import { podWait, podWaitKey, waitTargetOf } from '../waits/waits.ts';
 

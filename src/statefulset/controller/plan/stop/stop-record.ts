@@ -7,16 +7,15 @@ import {
   type AnySetSpec,
   type AnySetStatus,
 } from '../../../../core/api/ordinal/any-set.ts';
+import { hasLeft } from '../../../../core/api/ordinal/hook-marks.ts';
 import { activeOrdinalsOf, claimNames } from '../../../../core/api/ordinal/members.ts';
-import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { formatOrdinals, listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf, parsePodName, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
+import { revisionForNewPod } from '../../../../core/api/ordinal/update-reach.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { ordinalOf, parsePodName, revisionOf } from '../identity.ts';
-import { hasLeft } from '../membership/hooks.ts';
 import { pendingLeaves } from '../membership/restart-to-leave.ts';
-import { revisionForNewPod } from '../new-pod.ts';
-import { listedOrdinals } from '../ordinals.ts';
-import { retentionPolicy } from '../retention.ts';
 import { historyOf, lastRevisionOf, revisionNamed } from '../rollout/history.ts';
 import { rolloutStatusOf } from '../rollout/record.ts';
 import type { Snapshot } from '../snapshot.ts';

@@ -1,7 +1,8 @@
 // Builds sets, pods and snapshots for the tests of this folder.
 import type { ControllerRevision, Pod, StatefulSet } from '../../../../core/api/generated/types.ts';
+import { REVISION_LABEL } from '../../../../core/api/ordinal/pod-identity.ts';
 import { volumesWithClaims } from '../claims.ts';
-import { REVISION_LABEL, setIdentity } from '../identity.ts';
+import { setIdentity } from '../identity.ts';
 import type { Action, EngineOptions, Plan, Snapshot } from '../snapshot.ts';
 
 export const NOW_MS = Date.UTC(2026, 0, 1, 12);

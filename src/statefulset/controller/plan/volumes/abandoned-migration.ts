@@ -7,11 +7,11 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
+import { parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
 import { placementOf } from '../../../../core/volume-copy/plan/placement.ts';
 import { hasOutdatedClass } from '../claims.ts';
-import { parsePodName } from '../identity.ts';
 import type { AbandonedMigration, MemberTask, Snapshot } from '../snapshot.ts';
 
 /** Holds a hash of what the migration depended on, and then why its copy did not begin. */

@@ -1,20 +1,11 @@
 // Finds the edits of claim templates that existing PVCs do not have (OS-416). A PVC that merely
 // differs from its template may have been tuned by hand, so a field counts only from the edit that
 // changes it until the PVC has its value. `status.claimEdits` remembers those fields in between.
+import { isSmallerSize } from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { jsonEqual, semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetSpec, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
-import {
-  claimName,
-  memberClaimParts,
-  ordinalsOf,
-  ordinalState,
-} from '../../../../core/api/ordinal/members.ts';
-import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
-import { listedOrdinals } from '../ordinals.ts';
-import type { Plan, Snapshot } from '../snapshot.ts';
 import {
   ATTRIBUTES_CLASS,
   fieldsOfClaim,
@@ -22,9 +13,20 @@ import {
   SIZE,
   STORAGE_CLASS,
   type ClaimFields,
-} from './claim-fields.ts';
-import { claimTemplateHash, recordedTemplateHashOf } from './claim-marks.ts';
-import { isSmallerSize } from './claim-size.ts';
+} from '../../../../core/api/ordinal/claim-fields.ts';
+import {
+  claimTemplateHash,
+  recordedTemplateHashOf,
+} from '../../../../core/api/ordinal/claim-marks.ts';
+import {
+  claimName,
+  memberClaimParts,
+  ordinalsOf,
+  ordinalState,
+} from '../../../../core/api/ordinal/members.ts';
+import { formatOrdinals, listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
+import type { Plan, Snapshot } from '../snapshot.ts';
 
 type Template = ReturnType<typeof memberClaims>[number];
 

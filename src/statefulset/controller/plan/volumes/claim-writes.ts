@@ -1,11 +1,16 @@
 // Decides what to write to the PVCs that lack an edit of their template (OS-416, OS-418).
+import { isSmallerSize, requestedSizeOf } from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  ANNOTATION,
+  ATTRIBUTES_CLASS,
+  isPassedOn,
+  LABEL,
+} from '../../../../core/api/ordinal/claim-fields.ts';
 import { isLeftByMigration } from '../claims.ts';
 import type { ClaimEdit } from './claim-edits.ts';
-import { ANNOTATION, ATTRIBUTES_CLASS, isPassedOn, LABEL } from './claim-fields.ts';
-import { isSmallerSize, requestedSizeOf } from './claim-size.ts';
 
 /** The reason of the set's event for a write that the API server has refused. */
 export const CLAIM_EDIT_REFUSED = 'FailedClaimEdit';

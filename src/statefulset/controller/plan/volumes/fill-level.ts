@@ -1,8 +1,8 @@
 // Decides when a volume is full enough to be expanded, and computes its new size (OS-408).
+import { requestedSizeOf } from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import type { VolumeGrowth } from '../../../../core/api/ordinal/any-set.ts';
-import { requestedSizeOf } from './claim-size.ts';
 
 /** `used` and `free` have the same unit. As in `df`, blocks reserved for root count as neither. */
 export interface FillLevel {

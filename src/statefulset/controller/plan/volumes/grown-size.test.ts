@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { withRequestedSize, requestedSizeOf } from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { claimChanges } from '../claim-changes.ts';
 import {
@@ -8,7 +9,6 @@ import {
   storedClaim,
 } from '../testing/rules-test-kit.ts';
 import { buildSnapshot } from '../testing/set-builder.ts';
-import { withRequestedSize, requestedSizeOf } from './claim-size.ts';
 
 const sized = (name: string, size: string) => withRequestedSize(storedClaim(name), size);
 const volumeGrowth = { limit: '100Gi' };

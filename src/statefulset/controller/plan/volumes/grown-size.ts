@@ -1,13 +1,17 @@
 // With `volumeGrowth`, a new PVC starts at the size to which the other members' PVCs have grown
 // (OS-415), because a new member copies their data faster than its volume could be expanded.
+import {
+  isSmallerSize,
+  withRequestedSize,
+  requestedSizeOf,
+} from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { claimName, ordinalsWithOffline } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { ordinalOf } from '../identity.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { isSmallerSize, withRequestedSize, requestedSizeOf } from './claim-size.ts';
 
 /**
  * The largest size to which a PVC has grown, by claim template name. A size that an override

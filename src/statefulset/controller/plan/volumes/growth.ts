@@ -1,22 +1,23 @@
 // Step 4, for OrdinalSets only: expands PVCs that request less than their template (OS-401).
+import {
+  isFileSystemResizePending,
+  isSmallerSize,
+  requestedSizeOf,
+  statusCapacityOf,
+  withRequestedSize,
+} from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { claimName } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
+import { isInUpdateRange } from '../../../../core/api/ordinal/update-reach.ts';
+import { isBroken } from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { isLeftByMigration } from '../claims.ts';
 import type { Member } from '../member.ts';
-import { isBroken } from '../rollout/pod-health.ts';
-import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Action, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { claimWaitKey, waitTargetOf } from '../waits/waits.ts';
-import {
-  statusCapacityOf,
-  isSmallerSize,
-  withRequestedSize,
-  requestedSizeOf,
-} from './claim-size.ts';
-import { awaitsRestart, isFileSystemResizePending, nextRestartMs } from './held-growth.ts';
+import { awaitsRestart, nextRestartMs } from './held-growth.ts';
 
 export interface ExpansionPlan {
   readonly tasks: MemberTask[];

@@ -15,11 +15,6 @@ const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
  */
 const OTHERS_MS = 120_000;
 
-/** Selects the PVCs for `Snapshot.heldGrowth`. */
-export function isFileSystemResizePending({ status }: PersistentVolumeClaim): boolean {
-  return findCondition(status?.conditions, 'FileSystemResizePending')?.status === 'True';
-}
-
 /**
  * The time from which the PVC's expansion counts as needing a pod restart. Undefined if the pod was
  * recreated after the PVC got the condition FileSystemResizePending.

@@ -1,11 +1,11 @@
 // Cancels the pending deletion of PVCs that are needed again (OS-324).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { uidOf } from '../../../../core/api/meta/object.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
 import { claimChanges, claimsOfOrdinal } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
-import { ordinalOf } from '../identity.ts';
 import { mayHoldOnlyCopy } from '../leader/take-over.ts';
-import { retentionPolicy } from '../retention.ts';
 import type { Snapshot, MemberTask } from '../snapshot.ts';
 
 /**

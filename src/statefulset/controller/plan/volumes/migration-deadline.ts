@@ -1,9 +1,8 @@
 // Measures how long a stopped member has waited for the copy of its migration to begin (OS-422).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { progressDeadlineSeconds, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
-import { progressDeadlineSeconds } from '../rollout/pending-pods.ts';
 
 /** On the new PVC: since when the stopped member has waited for the copy to begin. */
 const WAITING_SINCE = 'apps.ordinal.dev/waiting-since';

@@ -1,6 +1,11 @@
 // Migrates PVCs with data to another storage class (OS-404 … OS-407). The class of a PVC is
 // immutable, so `data-web-0-next` is created beside `data-web-0`, a pod copies the data while the
 // member is stopped, and then a new PVC with the old name gets the new volume.
+import {
+  isSmallerSize,
+  requestedSizeOf,
+  withAtLeastSizeOf,
+} from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
@@ -11,6 +16,7 @@ import {
   desiredOrdinals,
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
+import { parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { DEFAULT_HELPER_IMAGE } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
@@ -20,11 +26,10 @@ import {
   UNEXAMINED,
 } from '../../../../core/volume-guard/plan/reason.ts';
 import { buildClaims, needsStorageClassChange, OLD_VOLUME_ANNOTATION } from '../claims.ts';
-import { parsePodName, ownerReferenceToSet } from '../identity.ts';
+import { ownerReferenceToSet } from '../identity.ts';
 import type { Member, MemberDecision } from '../member.ts';
 import type { ClaimMigration, Snapshot, PlanStage, MemberTask, Wait } from '../snapshot.ts';
 import { podWaitKey, waitTargetOf } from '../waits/waits.ts';
-import { isSmallerSize, requestedSizeOf, withAtLeastSizeOf } from './claim-size.ts';
 import { isStable } from './stable-members.ts';
 
 /** On the new claim, when all data is in it: the names of the old volume and the new one. */

@@ -3,16 +3,21 @@
 // whose rollout is over (OS-342). This restarts no pod.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import {
+  CLAIM_TEMPLATE_ANNOTATION,
+  pruningProtection,
+  claimTemplateHash,
+} from '../../../../core/api/ordinal/claim-marks.ts';
 import { podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { legacyOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
+import { ordinalOf, parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { buildClaims } from '../claims.ts';
-import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
+import { OVERRIDE_ANNOTATION } from '../identity.ts';
 import { withRestoredLabels } from '../membership/lost-labels.ts';
 import { withoutHeldBackMark } from '../rollout/held-back.ts';
 import type { ClaimChanges, Snapshot, PlanStage, MemberTask } from '../snapshot.ts';
 import { planOutdatedMarks } from './abandoned-migration.ts';
-import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, claimTemplateHash } from './claim-marks.ts';
 import { mayBeFromTemplate } from './unbound-claims.ts';
 
 /**

@@ -6,14 +6,14 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { claimNames } from '../../../../core/api/ordinal/members.ts';
+import { listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { isSurgeMember } from '../../../../core/api/ordinal/pod-identity.ts';
 import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
+import { hasStarted } from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { isSurgeMember } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { deletionOrHookAction } from '../membership/hooks.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
-import { listedOrdinals } from '../ordinals.ts';
-import { hasStarted } from '../rollout/pod-health.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
 import { isStable } from './stable-members.ts';
 

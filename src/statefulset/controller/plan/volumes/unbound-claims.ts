@@ -3,12 +3,16 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import {
+  CLAIM_TEMPLATE_ANNOTATION,
+  recordedTemplateHashOf,
+  dataSourceOf,
+} from '../../../../core/api/ordinal/claim-marks.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { isPending } from '../../../../core/workload/plan/pod-state.ts';
 import { buildClaims } from '../claims.ts';
 import type { Member } from '../member.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
-import { CLAIM_TEMPLATE_ANNOTATION, recordedTemplateHashOf, dataSourceOf } from './claim-marks.ts';
 
 const wasNeverBound = (claim: PersistentVolumeClaim) =>
   claim.status?.phase === 'Pending' && !claim.spec?.volumeName && !isTerminating(claim);

@@ -1,11 +1,11 @@
 // What outdated pods wait for, and what keeps a rollout from being complete.
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals, ordinalStart } from '../../../../core/api/ordinal/members.ts';
+import { firstOrdinalToUpdate } from '../../../../core/api/ordinal/update-reach.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
 import type { DownMembers } from '../rollout/down-members.ts';
-import { firstOrdinalToUpdate } from '../rollout/reach.ts';
 import type { Snapshot, Wait, WaitTarget } from '../snapshot.ts';
 import type { GateName } from './gates.ts';
 import {

@@ -4,13 +4,13 @@
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import {
   isAvailable,
   isRunningReady,
   isTerminal,
 } from '../../../../core/workload/plan/pod-state.ts';
-import { ordinalOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot, MemberTask, Wait, WaitTarget } from '../snapshot.ts';
 import { GATES, type GateName } from './gates.ts';

@@ -163,7 +163,8 @@ async function awaitEnd(
   // Warn even if the hook was killed, because the database may still grant a lock that the hook had
   // requested.
   work.warn(
-    `${what} ${isKilled ? 'was killed' : 'may still be running'}, and the application may still be locked; check that it accepts writes`,
+    `${what} ${isKilled ? 'was killed' : 'may still be running'}, and the application may still be locked`,
+    `check that it accepts writes`,
   );
   return isKilled || !isRunning;
 }

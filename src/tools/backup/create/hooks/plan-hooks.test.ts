@@ -47,7 +47,10 @@ it("warns of Velero's restore hooks", () => {
   const template = podWith({ 'post.hook.restore.velero.io/command': '/bin/load' });
   const set = { ...template, apiVersion: 'apps/v1', kind: 'StatefulSet', spec: { template } };
   expect(restoreHookWarnings([set, podWith({})])).toEqual([
-    expect.stringContaining('StatefulSet shop/db-0 has in post.hook.restore.velero.io/command'),
+    [
+      expect.stringContaining('StatefulSet shop/db-0 has in post.hook.restore.velero.io/command'),
+      expect.any(String),
+    ],
   ]);
 });
 

@@ -18,6 +18,7 @@ import { missingObjects } from '../../format/partial.ts';
 import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';
 import { homeNamespaceOf } from '../../objects/home-namespace.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
+import { isRehearsalPolicy } from '../../objects/plan/isolation-policy.ts';
 import {
   readSetNeighbours,
   readEverything,
@@ -31,7 +32,6 @@ import { isMemberClaim } from '../../objects/set-objects.ts';
 import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { finishedJobNotes, isFinishedJob } from '../../objects/stored-jobs.ts';
 import { isBackedUp, isUserCreated, titleOf } from '../../objects/stored-objects.ts';
-import { isRehearsalPolicy } from '../../plan/isolation-policy.ts';
 import { matchesAnyNamespace } from '../../plan/namespace-patterns.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */

@@ -21,7 +21,7 @@ export async function selectObjects(
   });
   const { objects, notes, excluded } = selected;
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
-  for (const warning of restoreHookWarnings(objects)) work.warn(warning);
+  for (const warning of restoreHookWarnings(objects)) work.warn(...warning);
   for (const warning of await readMissingClaimWarnings(cluster.client, objects)) work.warn(warning);
   warnOfExclusions(excluded, options, work);
   return selected;

@@ -76,7 +76,7 @@ it('copies the leader last, and warns if there is none', () => {
   const order = inCopyOrder(application!.members, ['db-1']).map(({ member }) => member.name);
   expect(order).toEqual(['db-2', 'db-0', 'db-1']);
   expect(warningsOf(application!, ['db-1'])).toHaveLength(1);
-  expect(warningsOf(application!, [])[1]).toContain('no leader of StatefulSet shop/db');
+  expect(warningsOf(application!, [])[1]?.[0]).toContain('no leader of StatefulSet shop/db');
 });
 
 const leader = { role: 'master' };

@@ -7,6 +7,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import type { NamespaceBackup } from '../snapshots/backup-snapshots.ts';
 import { discardVolumes } from '../writing/write-volumes.ts';
+import { refuseUnstoppable, copyMember, copyOtherWorkload } from './copy-or-stop.ts';
 import { currentUsers } from './current-users.ts';
 import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
 import {
@@ -17,7 +18,6 @@ import {
   type SetMember,
 } from './plan-copies.ts';
 import { CannotRestart, MemberLeftOut } from './stop-errors.ts';
-import { refuseUnstoppable, copyMember, copyOtherWorkload } from './when-to-stop.ts';
 
 /**
  * How often the copy is attempted if the leader keeps changing. The limit is low, because each
@@ -76,7 +76,7 @@ async function copyApplication(
   for (let attempt = 1; ; attempt++) {
     const leadership = await followLeadership(cluster.client, members.length > 1 ? sets : []);
     try {
-      for (const warning of warningsOf(application, leadership.leaders)) work.warn(warning);
+      for (const warning of warningsOf(application, leadership.leaders)) work.warn(...warning);
       return await copyMembers(cluster, { ...wanted, leadership }, work);
     } catch (error) {
       if (!(error instanceof LeaderChanged)) throw error;

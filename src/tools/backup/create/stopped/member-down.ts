@@ -3,6 +3,7 @@ import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { warningLine } from '../../../../core/base/pure/warning.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -47,8 +48,10 @@ export async function awaitReturnOrReport(
   const { title } = stoppable;
   const subject = set ? [`${set.kind.toLowerCase()}/${nameOf(set)}`] : [];
   const why = quotedCommand('ordinal', 'why', ...subject, '-n', namespaceOf(claims[0] ?? {}));
-  const message = `${title} has been down since the backup stopped it, and was not ready after ${humanDuration(timeoutOf(work))}; run ${why} for the cause`;
+  const cause = `${title} has been down since the backup stopped it, and was not ready after ${humanDuration(timeoutOf(work))}`;
+  const remedy = `run ${why} for the cause`;
+  const message = warningLine(cause, remedy);
   outages.set(set ? applicationTitleOf(set) : title, { member: member.name, title, message });
-  work.warn(`warning: ${message}`);
+  work.warn(`warning: ${cause}`, remedy);
   return false;
 }

@@ -2,6 +2,7 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { controllerOf, keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { type Warning } from '../../../../core/base/pure/warning.ts';
 import type { ClaimUser } from '../../objects/claim-users.ts';
 
 export type SetMember = ClaimUser & { readonly set: AnySet };
@@ -58,17 +59,20 @@ export function inCopyOrder(
 export function warningsOf(
   { title, members }: BackedUpApplication,
   leaders: readonly string[],
-): string[] {
+): Warning[] {
   if (members.length < 2) return [];
-  const warnings = [
-    `warning: the volumes of ${title} are not from one moment: its members are copied one after the other`,
+  const warnings: Warning[] = [
+    [
+      `warning: the volumes of ${title} are not from one moment: its members are copied one after the other`,
+    ],
   ];
   const running = members.flatMap(({ member }) => (member.pod ? member : []));
   if (running.length < 2) return warnings;
   if (leaders.length === 0) {
-    warnings.push(
-      `warning: no leader of ${title} was recognized. If it has one and that is not stopped last, the members may disagree after a restore; give the leader a label such as role=primary, or use snapshots`,
-    );
+    warnings.push([
+      `warning: no leader of ${title} was recognized. If it has one and that is not stopped last, the members may disagree after a restore`,
+      'give the leader a label such as role=primary, or use snapshots',
+    ]);
   }
   for (const { name, pod } of running.filter((member) => leaders.includes(member.name))) {
     if (
@@ -77,9 +81,10 @@ export function warningsOf(
       )
     )
       continue;
-    warnings.push(
-      `warning: the leader ${name} has a preStop hook. If that makes it follow another member before it stops, the members may disagree after a restore; use snapshots in that case`,
-    );
+    warnings.push([
+      `warning: the leader ${name} has a preStop hook. If that makes it follow another member before it stops, the members may disagree after a restore`,
+      'use snapshots in that case',
+    ]);
   }
   return warnings;
 }

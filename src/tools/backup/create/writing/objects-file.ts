@@ -10,8 +10,8 @@ import { piecesOf, type FileContent } from '../../format/content.ts';
 import type { Encryption } from '../../format/encryption.ts';
 import { withFixedAddresses } from '../../objects/fixed-addresses.ts';
 import { countCopiedText, textLengthOf } from '../../objects/large-texts.ts';
+import { withNamedVolume } from '../../objects/plan/own-volume.ts';
 import { withoutClusterFields } from '../../objects/stored-objects.ts';
-import { withNamedVolume } from '../../plan/own-volume.ts';
 
 /** Objects with less text than this are encoded once and kept in memory, which is faster. */
 const SMALL_LENGTH_MAX = 8 * 2 ** 20;

@@ -2,6 +2,7 @@
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { keyOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import type { DescribedBackup } from '../../format/backup-description.ts';
 import { type BackupInfo, namespaceScope, timeOfName } from '../../format/backup-format.ts';
 import type { BackupLocation } from '../../format/backup-location.ts';
@@ -13,6 +14,7 @@ import { volumeRecords, type ReadVolumes } from '../../objects/volume-records.ts
 import { findHistoryBreaks, unrecordedBackups } from '../../retention/find-breaks.ts';
 import {
   historyBreakText,
+  isOnlyOfOtherCluster,
   releaseCommand,
   restoreAdvice,
   SMALLER_HOLD_TEXT,
@@ -57,13 +59,22 @@ const containedScopes = (objects: readonly KubernetesObject[]) =>
 
 /**
  * Warns about breaks in the data's history. A break that affects only some members is reported
- * once, and a total break in every backup until it is settled.
+ * once, and a total break in every backup until it is settled. Another cluster's data is only
+ * mentioned, because that cluster may run beside this one.
  */
 export function warnOfHistoryBreaks(
   { name, info, earlier }: Pick<NewDescription, 'name' | 'info' | 'earlier'>,
   { warn }: OperationContext,
 ): void {
-  for (const historyBreak of info.breaks ?? []) {
+  const { breaks = [] } = info;
+  const foreign = breaks.filter((one) => isOnlyOfOtherCluster(one, { all: earlier, info }));
+  const others = new Set(foreign.filter(({ after }) => after === name).map(({ before }) => before));
+  if (others.size > 0) {
+    warn(
+      `the location also has backups of another cluster, such as ${abbreviatedList([...others])}. If this cluster is to take over their data, restore from there`,
+    );
+  }
+  for (const historyBreak of breaks.filter((one) => !foreign.includes(one))) {
     if (historyBreak.state !== 'total' && historyBreak.after !== name) continue;
     const outlook = isOnlySmaller(historyBreak)
       ? SMALLER_HOLD_TEXT

@@ -13,6 +13,7 @@ import { skipFor } from '../../../../cluster/node/runtime/skip-reasons.fixture.t
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
+import { type Warning, warningLine } from '../../../../core/base/pure/warning.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { Shell } from '../../../../core/volume-copy/helper-job.ts';
 import { localShell, writableTestPath } from '../../../../core/volume-copy/local-shell.fixture.ts';
@@ -32,7 +33,9 @@ let root: string;
 let warnings: string[];
 /** The large files that the last backup compressed, and those that it only computed a digest of. */
 let seen: { sent: string[]; hashed: string[] };
-const work = operationContextOf({ warn: (text) => warnings.push(text) });
+const work = operationContextOf({
+  warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
+});
 const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: root }).toString();
 const place = () => folderLocation(join(root, 'backups'), Date.now);
 

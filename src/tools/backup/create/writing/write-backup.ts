@@ -105,7 +105,7 @@ export async function writeBackup(
     place.list(),
   ]);
   const name = nextBackupName(created, set, names);
-  for (const warning of futureWarnings(names, Date.parse(created))) work.warn(warning);
+  for (const warning of futureWarnings(names, Date.parse(created))) work.warn(...warning);
   const scope = backupScopeOf(name);
   const older = names.filter((other) => other < name && backupScopeOf(other) === scope);
   const earlier = await findEarlier(place, older, here);

@@ -33,7 +33,7 @@ import {
   isBlockerNeeded,
   withClaims,
 } from '../../plan/blocker-pod.ts';
-import { claimFacts } from '../claims/claim-facts.ts';
+import { claimFacts } from '../live/claim-facts.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
 import {
   blockerNameOf,
@@ -209,7 +209,8 @@ export class Blockers {
 
   #reportBlocker(blocker: Pod): void {
     this.#work.warn(
-      `pod ${namespaceOf(blocker)}/${nameOf(blocker)} keeps the pods that use PVC ${claimsOfBlocker(blocker).join(', ')} from starting until a restore succeeds; delete it only if they may start without their data`,
+      `pod ${namespaceOf(blocker)}/${nameOf(blocker)} keeps the pods that use PVC ${claimsOfBlocker(blocker).join(', ')} from starting until a restore succeeds`,
+      `delete it only if they may start without their data`,
     );
   }
 
@@ -225,7 +226,8 @@ export class Blockers {
     if (isSafe || owners.length === 0)
       return await resumeOwners(this.#client, { purpose, owners, report });
     report(
-      `Ordinal does not resume what --suspend has suspended until a restore succeeds; to resume it now, run${resumeCommands(owners).trimEnd()}`,
+      `Ordinal does not resume what --suspend has suspended until a restore succeeds`,
+      `to resume it now, run${resumeCommands(owners).trimEnd()}`,
     );
   }
 

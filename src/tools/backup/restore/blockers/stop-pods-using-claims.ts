@@ -11,8 +11,8 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { activePodsUsing } from '../claims/claim-facts.ts';
-import { assertNodeResponds } from '../in-place/lost-claims.ts';
+import { activePodsUsing } from '../live/claim-facts.ts';
+import { assertNodeResponds } from '../live/lost-claims.ts';
 
 /**
  * Whether the restore may stop the pod. A pod without a controller would never come back, and a Job

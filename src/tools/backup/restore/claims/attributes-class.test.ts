@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { statusError } from '../../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
+import { type Warning, warningLine } from '../../../../core/base/pure/warning.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { bindingOf, withExistingClasses } from './restore-class.ts';
 
@@ -42,7 +43,9 @@ test.for<[string, object, string | undefined]>([
   ['may not be read', statusError('Forbidden', 'not for this user'), undefined],
 ])('a VolumeAttributesClass that %s stays only if it may work', async ([, answer, problem]) => {
   const warnings: string[] = [];
-  const work = operationContextOf({ warn: (text) => void warnings.push(text) });
+  const work = operationContextOf({
+    warn: (...warning: Warning) => void warnings.push(warningLine(...warning)),
+  });
   const binding = await bindingOf(clientWith(answer), claim, work);
   const sets = await withExistingClasses(clientWith(answer), [{ object: set }], work);
   expect([binding, sets].map((one) => JSON.stringify(one).includes('fast'))).toEqual([

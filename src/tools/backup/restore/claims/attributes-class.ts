@@ -10,6 +10,7 @@ import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/sta
 import { volumeAttributesClasses } from '../../../../core/api/other-resources.ts';
 import { storageClasses } from '../../../../core/api/resources.ts';
 import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
+import { type Warn } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
@@ -19,7 +20,7 @@ type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;
 interface Surroundings {
   /** The objects that the restore is going to create. */
   readonly restored?: readonly KubernetesObject[];
-  readonly warn: (message: string) => void;
+  readonly warn: Warn;
 }
 
 /** For a PVC, or for any object with claim templates. */
@@ -38,7 +39,8 @@ export async function withUsableAttributesClasses<T extends KubernetesObject>(
   }
   for (const problem of problems)
     warn(
-      `warning: ${titleOf(object)} is restored without the VolumeAttributesClass ${problem}; change your manifests too`,
+      `warning: ${titleOf(object)} is restored without the VolumeAttributesClass ${problem}`,
+      `change your manifests too`,
     );
   return problems.size > 0 ? changed : object;
 }

@@ -51,10 +51,10 @@ import { claimUsers, mountRequestsOf, type ClaimUser } from '../../objects/claim
 import { viewNamespace } from '../../objects/namespace-view.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { Blockers } from '../blockers/blockers.ts';
-import { liveSet } from '../in-place/restored-members.ts';
+import { existingClaimsError } from '../live/claim-facts.ts';
+import { liveSet } from '../live/live-set.ts';
 import { claimState } from '../plan/claim-state.ts';
 import { awaitBinding } from './await-binding.ts';
-import { existingClaimsError } from './claim-facts.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
 import { FILLED_UID, markFilled } from './filled-claims.ts';
 import {
@@ -204,7 +204,8 @@ async function fillTogether(
     }
   }
   work.warn(
-    `the selector of PVC ${refused.join(', ')} is left out, because the provisioner does not support it; change your manifests too`,
+    `the selector of PVC ${refused.join(', ')} is left out, because the provisioner does not support it`,
+    `change your manifests too`,
   );
   const again = { ...restore, withoutSelector: [...withoutSelector, ...refused] };
   await fillTogether(cluster, again, work);

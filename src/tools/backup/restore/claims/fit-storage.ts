@@ -20,9 +20,9 @@ import { readDriverNames } from '../../../../core/client/csi-drivers.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
+import { namedVolumeOf } from '../../objects/plan/own-volume.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import { namedVolumeOf } from '../../plan/own-volume.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import {
   defaultAmong,
@@ -80,7 +80,8 @@ export async function adaptToClusterStorage(
       isClaim(chosen) && namedVolumeOf(chosen) ? chosen : withMappedClasses(chosen, fallbacks);
     if (fitted !== object && !isClaim(object))
       warn(
-        `if ${titleOf(object)} is created, its claim templates get the new storage class; change your manifests too`,
+        `if ${titleOf(object)} is created, its claim templates get the new storage class`,
+        `change your manifests too`,
       );
     return fitted;
   };

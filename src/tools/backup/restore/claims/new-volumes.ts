@@ -17,6 +17,7 @@ import {
 } from '../../../../core/api/ordinal/restore-marks.ts';
 import { persistentVolumes, persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { type Warning } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { retryOnConflict } from '../../../../core/client/retry-on-conflict.ts';
@@ -53,7 +54,7 @@ import {
   hasUnfinishedCopy,
   UNFINISHED_COPY_ANNOTATION,
   NAMED_VOLUME_ANNOTATION,
-} from '../../plan/own-volume.ts';
+} from '../../objects/plan/own-volume.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import { awaitBinding } from './await-binding.ts';
 import { rereadClaim, patchClaim } from './claim-identity.ts';
@@ -209,8 +210,10 @@ export async function markDataKept(client: Client, claim: PersistentVolumeClaim)
   await patchClaim(client, claim, { annotations });
 }
 
-export const keptDataText = (claim: PersistentVolumeClaim) =>
-  `PVC ${keyOf(claim)} is bound to its own PersistentVolume ${claim.spec?.volumeName}, which still has data. That data was kept, and the backup's was not written; to replace it, use --in-place`;
+export const keptDataWarning = (claim: PersistentVolumeClaim): Warning => [
+  `PVC ${keyOf(claim)} is bound to its own PersistentVolume ${claim.spec?.volumeName}, which still has data. That data was kept, and the backup's was not written`,
+  'to replace it, use --in-place',
+];
 
 interface Disposal {
   readonly claim: PersistentVolumeClaim;

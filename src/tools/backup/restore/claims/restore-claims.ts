@@ -6,8 +6,8 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { viewNamespace } from '../../objects/namespace-view.ts';
+import { existingClaimsError } from '../live/claim-facts.ts';
 import { nextRestoreStep, type ClaimProgress } from '../plan/next-step.ts';
-import { existingClaimsError } from './claim-facts.ts';
 import { fillClaims, type ClaimsRestore } from './fill-claims.ts';
 
 /** How long to wait for another command that is filling a PVC. The volume may be large. */

@@ -25,8 +25,8 @@ import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
+import { ownVolumeOf, namedVolumeOf } from '../../objects/plan/own-volume.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import { ownVolumeOf, namedVolumeOf } from '../../plan/own-volume.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
 import { withUsableAttributesClasses } from './attributes-class.ts';
@@ -189,7 +189,8 @@ export async function withExistingClasses(
       object = withClass(object, name, other);
       earlier = earlier?.map((set) => withClass(set, name, other));
       warn(
-        `the claim templates of ${titleOf(object)} get the default storage class${other ? ` "${other}"` : ''}, because "${name}" does not exist; change your manifests too`,
+        `the claim templates of ${titleOf(object)} get the default storage class${other ? ` "${other}"` : ''}, because "${name}" does not exist`,
+        `change your manifests too`,
       );
     }
     if (!wanted.skipped && hasTemplates(object)) {

@@ -24,8 +24,7 @@ import { isMemberClaim } from '../../objects/set-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
 import { patchClaim } from '../claims/claim-identity.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { DIRECTION_HINT } from '../precautions/check-direction.ts';
-import { refreshCommand, type DecidedRestore } from '../restore-command.ts';
+import { DIRECTION_HINT, refreshCommand, type DecidedRestore } from '../request/restore-command.ts';
 import { serversUsing } from './backup-for-copy.ts';
 
 /** On a PVC of a copy: its own UID, once the workload that may change its data has existed. */
@@ -90,7 +89,8 @@ export async function withEarlierCopy<T>(
     // The workloads may exist despite the failure. The first error is the one to report.
     await markClaimsOfStartedCopy(client, ofCopy).catch((cause: unknown) =>
       copy.options.warn?.(
-        `warning: the PVCs of the copy could not be marked as used: ${errorMessage(cause)}. Repeat this command before you delete its workloads, or a later copy starts on their data`,
+        `warning: the PVCs of the copy could not be marked as used: ${errorMessage(cause)}`,
+        `Repeat this command before you delete its workloads, or a later copy starts on their data`,
       ),
     );
     throw error;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
+import { checkCopiedDatabases } from '../precautions/check-copied-databases.ts';
 import { backupForCopy } from './backup-for-copy.ts';
-import { checkCopiedDatabases } from './check-copied-databases.ts';
 
 const claimIn = (namespace: string) => ({
   apiVersion: 'v1',

@@ -3,7 +3,7 @@ import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { resumeAdvice } from '../../objects/stored-jobs.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { isRoute, routeReach, scheduleReach } from '../precautions/reach.ts';
+import { isRoute, routeReach, scheduleReach } from './reach.ts';
 
 /** The field that suspends each kind of schedule. A kind without one, as K8up's, is left out. */
 const SWITCHES: Readonly<Record<string, string>> = {

@@ -18,7 +18,7 @@ import {
   namedVolumeOf,
   ownVolumeOf,
   withNamedVolume,
-} from '../../plan/own-volume.ts';
+} from '../../objects/plan/own-volume.ts';
 import { rereadClaim } from '../claims/claim-identity.ts';
 import { createClaimFromBackup, pointVolumeAt } from '../claims/new-volumes.ts';
 import { bindingOf } from '../claims/restore-class.ts';

@@ -12,6 +12,8 @@ import {
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
 import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { REVISION_LABEL } from '../../../../core/api/ordinal/pod-identity.ts';
+import { isBelowPartition } from '../../../../core/api/ordinal/update-reach.ts';
 import { controllerRevisions } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
@@ -21,8 +23,6 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
-import { REVISION_LABEL } from '../../../../statefulset/controller/plan/identity.ts';
-import { isBelowPartition } from '../../../../statefulset/controller/plan/rollout/reach.ts';
 import { parseImage } from '../../../catalog/plan/image.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { revisionsByOrdinal } from '../../objects/member-revisions.ts';
@@ -30,8 +30,9 @@ import { isUndone, notesOtherRevisions, setVersionsToRestore } from '../../objec
 import { setWithRevisionTemplate } from '../../objects/set-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { patchPod } from '../blockers/blocker.ts';
+import { liveSet } from '../live/live-set.ts';
 import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
-import { liveSet, type RestoredMember } from './restored-members.ts';
+import type { RestoredMember } from './restored-members.ts';
 import { imagesOf } from './rollback-advice.ts';
 
 /** A member that would not return with the set's template if its pod were only deleted. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { RESTORED_FROM, RESTORED_UID } from '../../../../core/api/ordinal/restore-marks.ts';
+import { type Warning, warningLine } from '../../../../core/base/pure/warning.ts';
 import { refuseNewerData } from './in-place-plan.ts';
 
 type Arguments = Parameters<typeof refuseNewerData>;
@@ -29,7 +30,7 @@ test("an undo warns of the set's PVC that the restore has created, but not of an
   const backup = { info: { previous: { replacedBy: 'monday' } } };
   const warnings: string[] = [];
   refuseNewerData(plan as unknown as Arguments[0], backup as Arguments[1], {
-    warn: (text) => void warnings.push(text),
+    warn: (...warning: Warning) => void warnings.push(warningLine(...warning)),
   });
   expect(warnings).toEqual([expect.stringContaining('no data of PVC data-db-1, which a restore')]);
 });

@@ -34,21 +34,23 @@ import { claimWorkloads, isPodOf, listWorkloads } from '../../objects/claim-work
 import { isHelmRecord } from '../../objects/helm-release.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { viewNamespace, type NamespaceView } from '../../objects/namespace-view.ts';
-import { CLAIM_SUBJECT, withOtherSetKind, type SetName } from '../../objects/set-name.ts';
+import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { canBeStopped, stopAdvice } from '../blockers/stop-pods-using-claims.ts';
-import { activePodsUsing } from '../claims/claim-facts.ts';
 import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
 import { isSameButForAddresses } from '../copies/own-addresses.ts';
-import { checkDatabase } from '../operators/check-own-databases.ts';
+import { activePodsUsing } from '../live/claim-facts.ts';
+import { liveSet } from '../live/live-set.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
+import { storedSubject } from '../request/open-backup.ts';
+import { checkDatabase } from './check-own-databases.ts';
 import { mountsOtherPart, sharedVolumeAdvice } from './foreign-entries.ts';
 import { operatedSets, surplusMembers, type OperatedSet } from './operated-sets.ts';
-import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
+import { restoredMembers, type RestoredMember } from './restored-members.ts';
 import { refuseUnsafeStops } from './unsafe-stops.ts';
 
 export interface InPlacePlan {
@@ -61,15 +63,6 @@ export interface InPlacePlan {
 }
 
 type Refuse = (reason: string, action: string) => OrdinalError;
-
-/**
- * The subject with the kind that it has in the backup. A StatefulSet may have become an OrdinalSet
- * since, or the reverse.
- */
-export function storedSubject({ objects }: ReadBackup, subject: SetName): SetName {
-  const other = withOtherSetKind(subject);
-  return other && subjectObjects(objects, other).length > 0 ? other : subject;
-}
 
 /** Changes nothing. Throws OrdinalError unless all data of the application can be replaced. */
 export async function planInPlace(

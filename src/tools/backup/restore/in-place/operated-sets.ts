@@ -39,7 +39,8 @@ import { operatedObjects } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
-import { liveSet, type RestoredMember } from './restored-members.ts';
+import { liveSet } from '../live/live-set.ts';
+import type { RestoredMember } from './restored-members.ts';
 
 export interface OperatedSet {
   readonly stored: AnySet;

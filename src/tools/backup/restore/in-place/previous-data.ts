@@ -28,10 +28,10 @@ import { removeBackups } from '../../retention/remove-old.ts';
 import { expiredDataOfCopy } from '../../retention/retention.ts';
 import { isFolder, isRemote, openLocation } from '../../storage/open-location.ts';
 import { isRefreshOfCopy } from '../plan/decide-restore.ts';
-import { restoreRecordFor, backupPathOf, type DecidedRestore } from '../restore-command.ts';
-import type { ReplacedData } from '../restore-options.ts';
+import { storedSubject } from '../request/open-backup.ts';
+import { restoreRecordFor, backupPathOf, type DecidedRestore } from '../request/restore-command.ts';
+import type { ReplacedData } from '../request/restore-options.ts';
 import { coordinationRecords } from './coordination-records.ts';
-import { storedSubject } from './in-place-plan.ts';
 import type { VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 

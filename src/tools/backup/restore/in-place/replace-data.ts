@@ -50,12 +50,12 @@ import { listBlockingRestores } from '../../unfinished/read-unfinished.ts';
 import { patchPod } from '../blockers/blocker.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { assertOnlyHelpersUse, patchClaim } from '../claims/claim-identity.ts';
-import { keptDataText } from '../claims/new-volumes.ts';
+import { keptDataWarning } from '../claims/new-volumes.ts';
+import { assertNodeResponds, withLostNodeAdvice } from '../live/lost-claims.ts';
 import { hasUnsavedData } from '../plan/claim-state.ts';
 import { ORIGINALS_ANNOTATION, originalsText } from '../plan/copy-record.ts';
 import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
 import { holdMemberStopped } from './held-member.ts';
-import { assertNodeResponds, withLostNodeAdvice } from './lost-claims.ts';
 import type { PreviousData } from './previous-data.ts';
 import {
   recreateLostClaims,
@@ -237,7 +237,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
       action: 'run the same command again',
     });
   }
-  for (const claim of kept) work.warn(keptDataText(claim));
+  for (const claim of kept) work.warn(...keptDataWarning(claim));
   if (reason) await deleteSurplus(client, run, reason);
   await run.beforeStart?.();
   const all = [...claims, ...recreated];

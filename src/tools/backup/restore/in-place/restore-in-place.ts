@@ -14,29 +14,30 @@ import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import { awaitApplication } from '../await-members.ts';
-import { missingProbeCaveat } from '../await-working.ts';
 import { assertClaimsStillExist } from '../claims/claim-identity.ts';
 import { markClaimsOfStartedCopy } from '../copies/earlier-copy.ts';
-import { objectsForRefresh } from '../copies/open-refresh.ts';
+import { findMissingObjects } from '../creation/missing-objects.ts';
+import { restoreObjects } from '../creation/restore-objects.ts';
 import { withRehearsalGate } from '../isolated/isolate-copy.ts';
 import { withStorageAccess } from '../isolated/storage-access.ts';
-import { findMissingObjects } from '../objects/missing-objects.ts';
-import { restoreObjects } from '../objects/restore-objects.ts';
+import { awaitPodsOfDeletedNodes } from '../live/lost-claims.ts';
 import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
+import { isRefreshOfCopy, isForCopy } from '../plan/decide-restore.ts';
+import { objectsForRefresh } from '../prepare/open-refresh.ts';
+import type { PreparedRestore } from '../prepare/prepare-restore.ts';
+import { storedSubject } from '../request/open-backup.ts';
 import {
   awaitOperators,
   readOperatorManagedObjects,
   type LiveObjectMap,
-} from '../operators/await-operators.ts';
-import { isRefreshOfCopy, isForCopy } from '../plan/decide-restore.ts';
-import type { PreparedRestore } from '../prepare-restore.ts';
+} from '../waiting/await-operators.ts';
+import { missingProbeCaveat } from '../waiting/await-working.ts';
+import { awaitApplication } from './await-members.ts';
 import { bindOwnVolumes } from './bind-own-volumes.ts';
 import { resetCoordinationRecords, resetRecordsOfCopy } from './coordination-records.ts';
 import { spareEmptyWorkloads } from './empty-workloads.ts';
 import { finishRollbacks } from './finish-rollbacks.ts';
-import { planInPlace, storedSubject } from './in-place-plan.ts';
-import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
+import { planInPlace } from './in-place-plan.ts';
 import { restoreDataRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
@@ -96,7 +97,7 @@ export async function restoreInPlace(
       work.warn(`the replaced data of earlier refreshes was not deleted: ${errorMessage(cause)}`);
     });
   const doubt = missingProbeCaveat(pods);
-  if (doubt) work.warn(`${doubt}; check the data yourself`);
+  if (doubt) work.warn(`${doubt}`, `check the data yourself`);
   const names = members.filter(({ surplus }) => !surplus).flatMap(userNames);
   return { members: [...new Set(names)], made, claims: restored, leftRunning };
 }

@@ -1,9 +1,9 @@
 // What keeps the restore of one member from replacing the wrong data.
 import { expect, test } from 'vitest';
 import { statusError } from '../../../../core/api/meta/status-error.ts';
-import { checkMember } from '../operators/check-own-databases.ts';
-import { isVolumeLost } from './lost-claims.ts';
-import { setOfMember } from './set-of-member.ts';
+import { isVolumeLost } from '../live/lost-claims.ts';
+import { setOfMember } from '../request/set-of-member.ts';
+import { checkMember } from './check-own-databases.ts';
 
 const GROUP = 'databases.ordinal.dev';
 const owner = { apiVersion: `${GROUP}/v1alpha1`, kind: 'MongoDB', name: 'shop', uid: '1' };

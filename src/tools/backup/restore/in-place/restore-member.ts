@@ -6,21 +6,23 @@ import { isStopped, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import { withSharedLists } from '../../../../core/client/shared-lists.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
+import { liveSet } from '../live/live-set.ts';
+import { awaitPodsOfDeletedNodes } from '../live/lost-claims.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import { checkMember } from '../operators/check-own-databases.ts';
 import { membersWithMissingClaims } from '../plan/claim-state.ts';
-import type { DecidedRestore } from '../restore-command.ts';
+import type { DecidedRestore } from '../request/restore-command.ts';
 import { bindOwnVolumes } from './bind-own-volumes.ts';
+import { checkMember } from './check-own-databases.ts';
 import { spareEmptyWorkloads } from './empty-workloads.ts';
 import { finishRollbacks } from './finish-rollbacks.ts';
-import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreClaimRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
-import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
+import { restoredMembers, type RestoredMember } from './restored-members.ts';
 import { planAfterRollout, refuseUnsafeStops } from './unsafe-stops.ts';
 
 export interface MemberName {
@@ -74,7 +76,8 @@ export async function restoreMember(
   if (leftRunning.length > 0) return { members: [], claims: [], leftRunning };
   if ((set.spec?.replicas ?? 1) > 1) {
     work.warn(
-      `only ${name} is restored. If the members replicate, they undo this or diverge; to return the whole set to the backup, use --in-place`,
+      `only ${name} is restored. If the members replicate, they undo this or diverge`,
+      `to return the whole set to the backup, use --in-place`,
     );
   }
   // The backup of the replaced data covers only this set, even if the user has named an operator's
@@ -120,9 +123,10 @@ export interface MissingMembers {
 
 /** The members of running sets that lack a PVC, while other PVCs of their set exist. */
 export async function missingMembers(
-  { client }: OpenCluster,
+  cluster: OpenCluster,
   { backup, wanted }: { backup: ReadBackup; wanted: readonly ObjectToRestore[] },
 ): Promise<MissingMembers> {
+  const client = withSharedLists(cluster.client);
   const members: RestoredMember[] = [];
   const claims: string[] = [];
   const kept: PersistentVolumeClaim[] = [];

@@ -5,27 +5,24 @@ import {
   controllerOf,
   keyOf,
   nameOf,
-  namespacedName,
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalizer.ts';
-import { statefulSets } from '../../../../core/api/resources.ts';
 import { isBlock } from '../../../../core/api/storage/volume-disk.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
-import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
 import { viewNamespace } from '../../objects/namespace-view.ts';
 import { backupBeingWritten } from '../../plan/unfinished-restore.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
-import { claimFacts } from '../claims/claim-facts.ts';
 import { refuseTwoReservations } from '../claims/restore-class.ts';
+import { claimFacts } from '../live/claim-facts.ts';
+import { isVolumeLost } from '../live/lost-claims.ts';
 import {
   treatmentOf,
   type ClassifiedMember,
@@ -33,7 +30,6 @@ import {
   type ClassifiedClaim,
   claimState,
 } from '../plan/claim-state.ts';
-import { isVolumeLost } from './lost-claims.ts';
 
 export interface RestoredVolume extends ClassifiedClaim {
   readonly files: StoredVolumeFiles;
@@ -52,21 +48,6 @@ export interface RestoredMember extends ClassifiedMember {
    * deleted.
    */
   readonly surplus?: readonly PersistentVolumeClaim[];
-}
-
-/**
- * Reads the live set of this name, of either kind. A StatefulSet may have become an OrdinalSet
- * since the backup, or the reverse.
- */
-export async function liveSet(
-  client: Client,
-  set: Pick<KubernetesObject, 'metadata'>,
-): Promise<AnySet | undefined> {
-  const name = namespacedName(set);
-  const unlessHidden = ignoring(isNotFoundOrForbidden);
-  const ours = await client.resource(ordinalSets).get(name).catch(unlessHidden);
-  if (ours) return (await withAcceptedSpec(ours, client)).set;
-  return await client.resource(statefulSets).get(name).catch(unlessHidden);
 }
 
 export interface RestoredApplication {

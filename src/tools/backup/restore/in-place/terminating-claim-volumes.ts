@@ -21,7 +21,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { keepVolume } from '../../../../core/volume-guard/guard.ts';
 import { viewNamespace } from '../../objects/namespace-view.ts';
-import { activePodsUsing } from '../claims/claim-facts.ts';
+import { activePodsUsing } from '../live/claim-facts.ts';
 import type { RestoredVolume } from './restored-members.ts';
 
 export class TerminatingClaimVolumes {

@@ -1,5 +1,6 @@
 // Refuses a restore that would take a healthy member down for good.
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { withoutRepeats } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { poll } from '../../../../core/client/poll.ts';
 import {
@@ -64,15 +65,11 @@ export async function planAfterRollout<T>(
   plan: (work: OperationContext) => Promise<T>,
   work: OperationContext,
 ): Promise<T> {
-  const said = new Set<string>();
-  const warn = (text: string) => {
-    if (!said.has(text)) work.warn(text);
-    said.add(text);
-  };
+  const warn = withoutRepeats(work.warn);
   const attempt = () =>
     plan({ ...work, warn }).catch((error: unknown) => {
       if (!(error instanceof UnsafeStop) || !error.reason.isTransient) throw error;
-      warn(`waiting, because ${error.reason.message}. If it is stuck, ${error.reason.action}`);
+      warn(`waiting, because ${error.reason.message}`, `If it is stuck, ${error.reason.action}`);
       return error;
     });
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), intervalMs: PLAN_INTERVAL_MS };

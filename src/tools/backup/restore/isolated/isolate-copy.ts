@@ -23,14 +23,14 @@ import { podTemplateOf, podSpecsOf } from '../../../../core/workload/plan/pod-sp
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { listWorkloads } from '../../objects/claim-workloads.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { workloadObjects } from '../../objects/set-objects.ts';
-import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
-import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import {
   ISOLATION_LABEL,
   isRehearsalPolicy,
   REHEARSAL_POLICY,
-} from '../../plan/isolation-policy.ts';
+} from '../../objects/plan/isolation-policy.ts';
+import { workloadObjects } from '../../objects/set-objects.ts';
+import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
+import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { selectionOf, type RestoreDecision } from '../plan/decide-restore.ts';

@@ -19,7 +19,7 @@ import { createHelper, type Helper } from '../../../../core/volume-copy/helper-j
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
 import { sha256 } from '../../format/backup-format.ts';
-import { apiPolicyPrefix, ISOLATION_LABEL } from '../../plan/isolation-policy.ts';
+import { apiPolicyPrefix, ISOLATION_LABEL } from '../../objects/plan/isolation-policy.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { apiServerRules, type ApiAddress } from './api-server-rules.ts';
 import { CONNECT_MS_MAX, GATE_TARGETS, OPEN_TARGETS_SCRIPT } from './gate-scripts.ts';

@@ -12,7 +12,7 @@ import { configMaps } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { isOrdinalCluster } from '../../../../core/client/is-ordinal-cluster.ts';
 import { NOBODY } from '../../../../core/volume-copy/admission.ts';
-import { apiPolicyPrefix, ISOLATION_LABEL } from '../../plan/isolation-policy.ts';
+import { apiPolicyPrefix, ISOLATION_LABEL } from '../../objects/plan/isolation-policy.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import type { GateTarget } from './gate-scripts.ts';
 import { gatedObjects, type GatedObjects, type GateSettings } from './gated-objects.ts';

@@ -8,7 +8,7 @@ import {
   ISOLATION_LABEL,
   isRehearsalPolicy,
   REHEARSAL_POLICY,
-} from '../../plan/isolation-policy.ts';
+} from '../../objects/plan/isolation-policy.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { allowFetching, labelFetchingHelpers } from './isolation.ts';
 

@@ -21,6 +21,7 @@ import {
 } from '../../../../core/api/meta/status-error.ts';
 import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { type Warn } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
@@ -43,7 +44,7 @@ export interface ObjectCreatorOptions {
    * If this is set, a Secret or ConfigMap whose owner was not restored is attached to a live owner
    * of the same name. If there is no such owner, `warn` is called.
    */
-  readonly warn?: (message: string) => void;
+  readonly warn?: Warn;
 }
 
 /**

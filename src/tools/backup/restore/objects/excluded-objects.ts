@@ -2,6 +2,7 @@
 import { groupKindOf, apiGroupOf, isVolume } from '../../../../core/api/meta/group-kind.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { type Warn } from '../../../../core/base/pure/warning.ts';
 import { homeNamespaceOf } from '../../objects/home-namespace.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { isPattern, matchesNamespace } from '../../plan/namespace-patterns.ts';
@@ -19,7 +20,7 @@ export interface Exclusions {
 export function withoutExcluded(
   objects: readonly KubernetesObject[],
   { excludeNamespace = [], excludeKind = [] }: Exclusions,
-  warn: (message: string) => void,
+  warn: Warn,
 ): KubernetesObject[] {
   const excluded = new Set<KubernetesObject>();
   const exclude = (what: string, found: readonly KubernetesObject[]) => {

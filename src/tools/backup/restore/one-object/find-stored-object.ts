@@ -28,9 +28,9 @@ import { cutShortText, failedVerificationText } from '../../retention/last-backu
 import { describeRelatedBackups } from '../../retention/read-history.ts';
 import { refuseSeveralClusters } from '../../retention/several-clusters.ts';
 import type { OpenedLocation } from '../../storage/open-location.ts';
+import { namespaceArguments } from '../creation/missing-objects.ts';
 import { liveObjectReader } from '../objects/live-object.ts';
-import { namespaceArguments } from '../objects/missing-objects.ts';
-import type { RestoreOptions } from '../restore-options.ts';
+import type { RestoreOptions } from '../request/restore-options.ts';
 
 interface Search {
   /** It has only a kind and a name. */

@@ -14,7 +14,7 @@ import { isBackedUpKind, titleOf } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { describeRelatedBackups } from '../../retention/read-history.ts';
 import { openLocation } from '../../storage/open-location.ts';
-import type { RestoreOptions } from '../restore-options.ts';
+import type { RestoreOptions } from '../request/restore-options.ts';
 import { findStoredObject } from './find-stored-object.ts';
 
 export interface StoredObject {

@@ -17,19 +17,19 @@ import { operationContextOf } from '../../../../core/volume-copy/operation-conte
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { ENCRYPTED_SUFFIX, isEncrypted, OBJECTS_FILE } from '../../format/backup-format.ts';
 import { accountOfToken, titleOf } from '../../objects/stored-objects.ts';
-import { objectCreator } from '../objects/create-objects.ts';
-import { existenceIn, liveObjectReader } from '../objects/live-object.ts';
 import {
   commandFor,
   isOfCustomKind,
   namespaceArguments,
   wordOf,
-} from '../objects/missing-objects.ts';
-import { RestoreQueue } from '../objects/restore-queue.ts';
+} from '../creation/missing-objects.ts';
+import { RestoreQueue } from '../creation/restore-queue.ts';
+import type { RestoreResult } from '../creation/restore-result.ts';
+import { refuseTerminatingNamespace } from '../live/terminating-namespace.ts';
+import { objectCreator } from '../objects/create-objects.ts';
+import { existenceIn, liveObjectReader } from '../objects/live-object.ts';
 import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
-import type { RestoreOptions } from '../restore-options.ts';
-import type { RestoreResult } from '../restore-result.ts';
-import { refuseTerminatingNamespace } from '../terminating-namespace.ts';
+import type { RestoreOptions } from '../request/restore-options.ts';
 import { differingFields } from './differences.ts';
 import { controlledError } from './find-stored-object.ts';
 import type { StoredObject } from './named-object.ts';

@@ -1,7 +1,7 @@
 // The record on a PVC of a copy that names its original. Backups store it with the PVC, so a
 // restore can tell that their data is that of a copy.
 import { isJsonObject, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { ClusterIdentity } from '../../plan/cluster-identity.ts';
+import type { ClusterIdentity } from '../../format/plan/cluster-identity.ts';
 
 export const ORIGINALS_ANNOTATION = 'ordinal.dev/originals';
 

@@ -1,6 +1,6 @@
 // Each combination of the options, in the cluster of the backup and in another.
 import { describe, expect, test } from 'vitest';
-import type { ClusterIdentity } from '../../plan/cluster-identity.ts';
+import type { ClusterIdentity } from '../../format/plan/cluster-identity.ts';
 import {
   originalsOf,
   originalsText,

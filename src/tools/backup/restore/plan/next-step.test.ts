@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { claimFacts } from '../claims/claim-facts.ts';
+import { claimFacts } from '../live/claim-facts.ts';
 import {
   claimState,
   deletedOrReplacedClaims,

@@ -4,7 +4,7 @@ import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/
 import { hasDriver } from '../../../../core/api/storage/has-driver.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
-import { namedVolumeOf, ownVolumeOf } from '../../plan/own-volume.ts';
+import { namedVolumeOf, ownVolumeOf } from '../../objects/plan/own-volume.ts';
 import { defaultAmong, type ClusterStorage } from './cluster-storage.ts';
 
 export interface ClassNeeds {

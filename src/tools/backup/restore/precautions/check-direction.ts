@@ -4,10 +4,12 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
 import { restoreArguments } from '../../plan/restore-record.ts';
 import type { RestoreDecision, Side } from '../plan/decide-restore.ts';
-import { restoreRecordFor, type DecidedRestore } from '../restore-command.ts';
+import {
+  DIRECTION_HINT,
+  restoreRecordFor,
+  type DecidedRestore,
+} from '../request/restore-command.ts';
 import type { CheckedRestore, Concern } from './precaution.ts';
-
-export const DIRECTION_HINT = '-n names the source, and --new-namespace or --new-name the target';
 
 function titleOf({ subject }: Side): string {
   const { kind = '', namespace = '', name = '' } = subject ?? {};

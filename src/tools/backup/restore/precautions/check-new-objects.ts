@@ -8,13 +8,13 @@ import { quoted } from '../../../../core/base/pure/command.ts';
 import { membershipOf } from '../../../members/plan/membership.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
+import { waysToReachOriginal, originalNamesOf, sharedFilesOf } from '../copies/reach.ts';
 import { coordinationRecords } from '../in-place/coordination-records.ts';
 import { isolationChanges } from '../isolated/isolation-changes.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
-import { isolatedCopyCommand } from '../restore-command.ts';
+import { isolatedCopyCommand } from '../request/restore-command.ts';
 import { warning, type CheckedRestore, type Concern, type Selected } from './precaution.ts';
-import { waysToReachOriginal, originalNamesOf, sharedFilesOf } from './reach.ts';
 
 export const REACHES_ORIGINAL = 'it can reach the original';
 const ADVICE_FOR_COPY =

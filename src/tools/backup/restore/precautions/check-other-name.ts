@@ -4,7 +4,7 @@ import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { membershipOf } from '../../../members/plan/membership.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import { namesInDataError } from '../copies/open-refresh.ts';
+import { namesInDataError } from '../prepare/open-refresh.ts';
 import type { CheckedRestore } from './precaution.ts';
 
 /** Throws OrdinalError `ORD_RESTORE_IN_PLACE`. */

@@ -8,11 +8,11 @@ import { backupObjects } from '../../create/objects/backup-objects.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
 import { CLAIM_SUBJECT, isSetName, type SetName } from '../../objects/set-name.ts';
-import { checkCopiedDatabases } from '../copies/check-copied-databases.ts';
-import { refreshCommand } from '../restore-command.ts';
+import { reachOfLiveCopy } from '../copies/reach.ts';
+import { refreshCommand } from '../request/restore-command.ts';
+import { checkCopiedDatabases } from './check-copied-databases.ts';
 import { REACHES_ORIGINAL } from './check-new-objects.ts';
 import { warning, type CheckedRestore, type Concern } from './precaution.ts';
-import { reachOfLiveCopy } from './reach.ts';
 
 export async function copiedDatabases(restore: CheckedRestore): Promise<Concern[]> {
   const { cluster, backup, decision, refresh, options, work } = restore;

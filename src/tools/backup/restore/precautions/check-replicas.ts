@@ -8,7 +8,7 @@ import { membershipOf } from '../../../members/plan/membership.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { DNS_RULES } from '../isolated/isolation.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
-import { refreshCommand } from '../restore-command.ts';
+import { refreshCommand } from '../request/restore-command.ts';
 import { REACHES_ORIGINAL } from './check-new-objects.ts';
 import type { CheckedRestore, Concern } from './precaution.ts';
 

@@ -4,7 +4,7 @@ import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
-import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { findStrayDatabases } from '../../../stops/find-stray-databases.ts';
 import { actionsOn } from '../../../stops/plan/finding-states.ts';
 import { lossOnStop } from '../../../stops/plan/lost-data.ts';
@@ -17,8 +17,8 @@ import { claimsOf, emptyInBackup, spareEmptyWorkloads } from '../in-place/empty-
 import { planInPlace } from '../in-place/in-place-plan.ts';
 import { planMember } from '../in-place/restore-member.ts';
 import type { RestoredMember } from '../in-place/restored-members.ts';
-import { setOfMember } from '../in-place/set-of-member.ts';
 import { planAfterRollout } from '../in-place/unsafe-stops.ts';
+import { setOfMember } from '../request/set-of-member.ts';
 import { warning, type CheckedRestore, type Concern } from './precaution.ts';
 
 export async function databasesOutsideClaims(restore: CheckedRestore): Promise<Concern[]> {

@@ -5,7 +5,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
-import type { PreparedRestore } from '../prepare-restore.ts';
+import type { PreparedRestore } from '../prepare/prepare-restore.ts';
 
 /** The objects that one backup contributes. */
 export interface Selected {

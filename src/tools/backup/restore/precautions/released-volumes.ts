@@ -18,7 +18,7 @@ import { commandOf, commandLines } from '../../../../core/base/pure/command.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
 import { timeOfName } from '../../format/backup-format.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
-import { hasUnfinishedCopy, ownVolumeOf } from '../../plan/own-volume.ts';
+import { hasUnfinishedCopy, ownVolumeOf } from '../../objects/plan/own-volume.ts';
 
 export interface ReleasedVolume {
   readonly claim: PersistentVolumeClaim;

@@ -3,16 +3,14 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
-import { objectsForRefresh } from '../copies/open-refresh.ts';
-import { warnOfFewerMembers } from '../fewer-members.ts';
-import { storedSubject } from '../in-place/in-place-plan.ts';
 import { planIsolation } from '../isolated/isolate-copy.ts';
 import { objectsToRestore } from '../isolated/isolated-objects.ts';
 import { existenceIn } from '../objects/live-object.ts';
 import { isForCopy, selectionOf } from '../plan/decide-restore.ts';
-import type { PreparedRestore } from '../prepare-restore.ts';
-import { reportOwners } from '../report-owners.ts';
-import type { PrecautionOptions } from '../restore-options.ts';
+import { objectsForRefresh } from '../prepare/open-refresh.ts';
+import type { PreparedRestore } from '../prepare/prepare-restore.ts';
+import { storedSubject } from '../request/open-backup.ts';
+import type { PrecautionOptions } from '../request/restore-options.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
 import { stoppedGalera } from './check-galera.ts';
 import { ignoredDumps } from './check-ignored-dump.ts';
@@ -30,8 +28,10 @@ import { replicasOfOriginal } from './check-replicas.ts';
 import { serviceIps } from './check-service-ips.ts';
 import { databasesOutsideClaims } from './check-stopped-databases.ts';
 import { lostDataSources, newerReleasedVolumes } from './check-volumes.ts';
+import { warnOfFewerMembers } from './fewer-members.ts';
 import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
 import { readWorkloads } from './replaced-workloads.ts';
+import { reportOwners } from './report-owners.ts';
 
 /** In the order in which they report. */
 const PRECAUTIONS: readonly Precaution[] = [
@@ -103,9 +103,13 @@ function refuseUnconfirmableLoss({ loss }: Concern, options: PrecautionOptions):
 
 async function confirmConcerns(concerns: readonly Concern[], options: PrecautionOptions) {
   const losses = options.allowDataLoss ? [] : concerns.flatMap(({ loss }) => loss?.reason ?? []);
-  const reasons = new Set([...losses, ...concerns.flatMap(({ doubt }) => doubt ?? [])]);
+  const doubts = concerns.flatMap(({ doubt }) => doubt ?? []);
+  const reasons = new Set([...losses, ...doubts]);
   if (reasons.size === 0 || !options.confirm) return;
-  const answer = await options.confirm(`Restore although ${[...reasons].join(', and ')}?`);
+  const answer = await options.confirm(`Restore although ${[...reasons].join(', and ')}?`, {
+    losses,
+    doubts,
+  });
   if (!answer)
     throw new OrdinalError('ORD_RESTORE_DECLINED', 'the restore was declined, and changed nothing');
 }

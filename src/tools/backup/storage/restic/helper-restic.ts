@@ -190,7 +190,8 @@ export async function connectHelper(
   await keys.require();
   if (keys.undatedToken)
     work.warn(
-      `${keys.undatedToken} cannot be renewed, and its end is not known; make sure that it outlasts this command`,
+      `${keys.undatedToken} cannot be renewed, and its end is not known`,
+      `make sure that it outlasts this command`,
     );
   const restic = helperRestic(shell, keys, work);
   const listing = ['key', 'list', ...(writes ? [] : ['--no-lock'])];

@@ -68,7 +68,7 @@ export async function requestTemporaryKeys(
       path: url.pathname,
       method,
       body,
-      headers: signS3(request, keys, systemClock.now()),
+      headers: await signS3(request, keys, systemClock.now()),
       signal: AbortSignal.timeout(REQUEST_MS_MAX),
     });
     const xml = (await readStreamUpTo(response.body, RESPONSE_BYTES_MAX))?.toString() ?? '';

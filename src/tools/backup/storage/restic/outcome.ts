@@ -2,8 +2,9 @@
 import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import { isJsonObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { type Warn } from '../../../../core/base/pure/warning.ts';
 import type { ExecOutcome } from '../../../../core/client/exec.ts';
-import { certificateAdvice } from '../../plan/certificate-advice.ts';
+import { certificateAdvice } from '../certificate-advice.ts';
 
 export const RESTIC_EXIT = {
   incomplete: 3,
@@ -116,7 +117,7 @@ export function parseSnapshots(outcome: ExecOutcome): ListedResticSnapshot[] {
  */
 export function withLockRetries(
   restic: Restic,
-  { waitMs, warn }: { readonly waitMs: number; readonly warn: (message: string) => void },
+  { waitMs, warn }: { readonly waitMs: number; readonly warn: Warn },
 ): Restic {
   return async (words) => {
     const outcome = await restic(words);

@@ -68,7 +68,8 @@ export class Repositories {
     const exists = await this.#readMasterKey();
     if (exists && this.#hasNewline)
       this.work.warn(
-        `warning: the password of ${this.base} ends with a newline, so it does not work when typed or read from a file; use RESTIC_PASSWORD=$'PASSWORD\\n', and note that beside your copy of it`,
+        `warning: the password of ${this.base} ends with a newline, so it does not work when typed or read from a file`,
+        `use RESTIC_PASSWORD=$'PASSWORD\\n', and note that beside your copy of it`,
       );
     return exists;
   }

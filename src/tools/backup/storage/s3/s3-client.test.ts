@@ -1,5 +1,9 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
+import { type Warning, warningLine } from '../../../../core/base/pure/warning.ts';
 import { passTimeUntil } from '../../../../core/client/testing/pass-time.ts';
 import { startS3Server } from '../../testing/s3-server.ts';
 import { endpointOf, s3Client } from './s3-client.ts';
@@ -36,7 +40,7 @@ it.each([503, 404])(
     const patience = {
       clock,
       signal: new AbortController().signal,
-      warn: (text: string) => warnings.push(text),
+      warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
     };
     const client = s3Client(bucket, await s3Settings(server.environment), patience);
     let endMs = 15_000;
@@ -51,3 +55,21 @@ it.each([503, 404])(
     expect(warnings.at(-1)).toContain(`waiting up to 3m for the bucket ${bucket}`);
   },
 );
+
+it('gives up a request that is never answered soon after Ctrl-C', async () => {
+  const silent = createServer(() => {});
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => silent.close().closeAllConnections());
+  const settings = await s3Settings({
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${(silent.address() as AddressInfo).port}`,
+    AWS_ACCESS_KEY_ID: 'test',
+    AWS_SECRET_ACCESS_KEY: 'test',
+  });
+  const [clock, interruption] = [new ManualClock(), new AbortController()];
+  const patience = { signal: interruption.signal, warn() {}, clock, graceMs: 5000 };
+  const upload = s3Client('bucket', settings, patience).put('key', Buffer.from('data'));
+  await once(silent, 'request');
+  interruption.abort(new Error('interrupted'));
+  clock.advance(5000);
+  await expect(upload).rejects.toThrow('interrupted');
+});

@@ -2,9 +2,10 @@
 import { unescape } from 'node:querystring';
 import { Readable } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
-import { Agent, type Dispatcher } from 'undici';
+import { Agent, buildConnector, type Dispatcher } from 'undici';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { withPlainParser } from '../../../../core/client/connection/plain-parser.ts';
 import { proxyFor, type Environment } from '../../../../core/client/connection/proxy.ts';
 import {
   OUTAGE_MS_MAX,
@@ -15,7 +16,7 @@ import {
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { readStreamUpTo } from '../../format/bounded-read.ts';
 import { digestsOf, type FileContent } from '../../format/content.ts';
-import { certificateAdvice } from '../../plan/certificate-advice.ts';
+import { certificateAdvice } from '../certificate-advice.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 
@@ -137,7 +138,7 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
       origin: url.origin,
       path: `${url.pathname}${url.search}`,
       method: method as Dispatcher.HttpMethod,
-      headers: signS3(request, credentials, systemClock.now()),
+      headers: await signS3(request, credentials, systemClock.now()),
       body: body ? sendable(body) : null,
     });
     const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
@@ -349,7 +350,7 @@ export async function createS3Dispatcher(
 ): Promise<Dispatcher> {
   const connect = { ...tls, timeout: CONNECT_TIMEOUT_MS };
   const proxy = proxyFor(url, environment);
-  if (!proxy) return new Agent({ connect });
+  if (!proxy) return new Agent({ connect: withPlainParser(buildConnector(connect)) });
   const { createProxyAgent } = await import('../../../../core/client/connection/proxy-agent.ts');
   return createProxyAgent(proxy, { connect, connectProxy: connect });
 }

@@ -1,6 +1,7 @@
 // Backups in a bucket, below a prefix. The server copies unchanged parts, so each backup is
 // complete by itself and a lifecycle rule may delete old ones.
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { type Warn } from '../../../../core/base/pure/warning.ts';
 import {
   bytesMaxOf,
   isBackupName,
@@ -37,7 +38,7 @@ export function s3Location(s3: S3Client, prefix: string, nowMs: () => number): B
   const removeFiles = async (backup: string) => {
     for (const { key } of await s3.list(keyOf(backup, ''))) await s3.delete(key);
   };
-  const removeLeftDrafts = async (warn?: (message: string) => void) => {
+  const removeLeftDrafts = async (warn?: Warn) => {
     for (const { name, isWhole } of await all()) {
       if (isWhole) continue;
       const files = await s3.list(keyOf(name, ''));

@@ -1,5 +1,6 @@
 // What real services do that a simple bucket does not: they archive, protect, redirect and refuse.
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { type Warn } from '../../../../core/base/pure/warning.ts';
 import { formatSums, sha256 } from '../../format/backup-format.ts';
 import type { BackupLocation } from '../../format/backup-location.ts';
 import { listBackups, readBackup } from '../../read/read-backup.ts';
@@ -22,7 +23,7 @@ beforeEach(async () => {
   place = s3Location(s3Client('bucket', await s3Settings(server.environment)), '', Date.now);
 });
 
-async function write(name: string, warn?: (message: string) => void): Promise<void> {
+async function write(name: string, warn?: Warn): Promise<void> {
   const draft = await place.create(name, warn);
   const files = Object.entries(FILES);
   for (const [file, text] of files) await draft.write(file, Buffer.from(text));

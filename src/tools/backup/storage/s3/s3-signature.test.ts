@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { encodeS3, signS3 } from './s3-signature.ts';
 
-it('the signature matches the example in the S3 documentation', () => {
-  const headers = signS3(
+it('the signature matches the example in the S3 documentation', async () => {
+  const headers = await signS3(
     {
       method: 'GET',
       url: new URL('https://examplebucket.s3.amazonaws.com/test.txt'),

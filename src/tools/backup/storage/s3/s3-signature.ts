@@ -1,6 +1,8 @@
 // Signs requests to S3 and compatible services: AWS Signature Version 4, with the digest of the
 // body.
-import { createHmac } from 'node:crypto';
+import { escapeUri } from '@smithy/core/protocols';
+import { Hash } from '@smithy/core/serde';
+import { SignatureV4 } from '@smithy/signature-v4';
 import { sha256 } from '../../format/backup-format.ts';
 
 export interface S3Credentials {
@@ -23,54 +25,32 @@ export interface S3Request {
   readonly service?: string;
 }
 
-const hmac = (key: Buffer | string, text: string) =>
-  createHmac('sha256', key).update(text).digest();
-
 /** The headers to send. */
-export function signS3(
+export async function signS3(
   { method, url, headers, body, digest = sha256(body), service = 's3' }: S3Request,
-  credentials: S3Credentials,
+  { region, sessionToken, ...keys }: S3Credentials,
   nowMs: number,
-): Record<string, string> {
-  const { accessKeyId, secretAccessKey, sessionToken, region } = credentials;
-  const time = new Date(nowMs).toISOString().replace(/[-:]|\.\d{3}/g, '');
-  const day = time.slice(0, 8);
-  const signed: Record<string, string> = {
-    ...headers,
-    host: url.host,
-    'x-amz-content-sha256': digest,
-    'x-amz-date': time,
-    ...(sessionToken === undefined ? {} : { 'x-amz-security-token': sessionToken }),
-  };
-  const names = Object.keys(signed).toSorted();
-  const canonical = [
-    method,
-    url.pathname,
-    url.search.slice(1).split('&').toSorted().join('&'),
-    ...names.map((name) => `${name}:${signed[name]?.trim()}`),
-    '',
-    names.join(';'),
-    digest,
-  ].join('\n');
-  const scope = `${day}/${region}/${service}/aws4_request`;
-  const text = ['AWS4-HMAC-SHA256', time, scope, sha256(canonical)].join('\n');
-  const key = [day, region, service, 'aws4_request'].reduce<Buffer | string>(
-    hmac,
-    `AWS4${secretAccessKey}`,
+): Promise<Record<string, string>> {
+  const { protocol, hostname, host, pathname: path } = url;
+  const signed = await new SignatureV4({
+    service,
+    region,
+    credentials: { ...keys, ...(sessionToken !== undefined && { sessionToken }) },
+    sha256: Hash.bind(null, 'sha256'),
+    uriEscapePath: false,
+  }).sign(
+    {
+      method,
+      protocol,
+      hostname,
+      path,
+      query: Object.fromEntries(url.searchParams),
+      headers: { ...headers, host, 'x-amz-content-sha256': digest },
+    },
+    { signingDate: new Date(nowMs) },
   );
-  const signature = hmac(key, text).toString('hex');
-  const credential = `Credential=${accessKeyId}/${scope}`;
-  const authorization = `AWS4-HMAC-SHA256 ${credential}, SignedHeaders=${names.join(';')}, Signature=${signature}`;
-  return { ...signed, authorization };
+  return signed.headers;
 }
 
-/**
- * Encodes a path or query component for the signature: every character except letters, digits and
- * `-._~` becomes %XX.
- */
-export function encodeS3(text: string): string {
-  return encodeURIComponent(text).replace(
-    /[!'()*]/g,
-    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
-}
+/** Encodes a component of a path or a query as the signature does. */
+export const encodeS3 = escapeUri;

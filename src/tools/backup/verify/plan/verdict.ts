@@ -7,7 +7,7 @@ import {
   isUp,
   MIN_READY_MS,
 } from '../../../../core/workload/plan/working-pods.ts';
-import { COMMAND_FAILED } from '../../plan/failed-command.ts';
+import { COMMAND_FAILED } from '../../format/plan/failed-command.ts';
 import {
   DNS_FAILURE_PATTERN,
   INCONCLUSIVE_EXIT_CODES,

@@ -276,7 +276,8 @@ test.for([
   expect(answer(image, { mountPath: above }, 'containerd://2.1')).toMatch(/^certain/);
   expect(answer(image, { mountPath: above }, 'cri-o://1.34')).toMatch(/^guess/);
   const outside = dataOutsidePvc(serversOf(image, { mountPath: above })[0]!)!;
-  expect(mountAdvice(outside)).toBe(`mount the PVC at ${volume}`);
+  const subPath = `${volume.split('/').at(-1)}_files`;
+  expect(mountAdvice(outside)).toContain(`mount the PVC at ${volume} with subPath: ${subPath}`);
   expect(answer(image, { mountPath: volume }, 'containerd://2.1')).toBe('sound');
 });
 
@@ -300,4 +301,20 @@ test('the path of postgres:latest is a guess, even where the loss is certain', (
   expect(locationText(outside)).toMatch(/^PostgreSQL probably keeps/);
   expect(checkAdvice(outside)).toContain('SHOW data_directory');
   expect(mountAdvice(outside)).toBe('mount the PVC at /var/lib/postgresql');
+});
+
+test.for([
+  ['postgres:17', '/var/lib/postgresql', '/var/lib/postgresql/data with subPath: data'],
+  ['postgres:17', '/var/lib', '/var/lib/postgresql/data with subPath: postgresql/data'],
+  ['mongo:8', '/data', '/data/db with subPath: db'],
+  ['solr:9', '/var', '/var/solr with subPath: solr_files'],
+  ['mysql:8', '/wrong', '/var/lib/mysql'],
+  [
+    'postgres:17',
+    '/wrong',
+    '/var/lib/postgresql/data and set PGDATA to /var/lib/postgresql/data/pgdata',
+  ],
+] as const)('%s with its PVC at %s gets a directory that it accepts', ([image, mountPath, to]) => {
+  const outside = dataOutsidePvc(serversOf(image, { mountPath })[0]!)!;
+  expect(mountAdvice(outside)).toBe(`mount the PVC at ${to}`);
 });

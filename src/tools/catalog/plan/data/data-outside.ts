@@ -1,4 +1,5 @@
 // Finds a database that has a PVC, but keeps its files where they are lost with its pod.
+import { isNonRoot, lowerSubPath } from '../../../../core/api/core/volume/lower-sub-path.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { imageFamilyOf } from '../families.ts';
 import { withSecrets } from './container-settings.ts';
@@ -11,11 +12,11 @@ import {
   outlivesPod,
   type Directory,
 } from './data-directories.ts';
-import { isBelow, settingsText } from './data-paths.ts';
+import { directoryTextsOf, isBelow, settingsText, valueOfOption } from './data-paths.ts';
 import { hasHiddenSettings } from './hidden-settings.ts';
 import { commandLineOf, startsServerDirectly } from './server-commands.ts';
 import type { DatabaseContainer } from './servers.ts';
-import { allContainers } from './workload.ts';
+import { allContainers, mountsOf } from './workload.ts';
 
 /**
  * The prefix of the annotation that accepts a finding of `lint`. The name of a rule follows it, and
@@ -115,7 +116,26 @@ export function mountAdvice({ directory, server }: DataOutside): string {
   if (content !== 'files')
     return `keep the ${content} on the PVC of the data, or mount another PVC at ${path}`;
   const mountPath = ofLatest?.mountPath ?? (storage === 'image' ? source : path);
-  return server.workload.disks.length > 0
-    ? `mount the PVC at ${mountPath}`
-    : `switch persistence on, or mount a PVC at ${mountPath}`;
+  if (server.workload.disks.length === 0)
+    return `switch persistence on, or mount a PVC at ${mountPath}`;
+  return `mount the PVC at ${mountPath}${mountDetails(mountPath ?? path, directory, server)}`;
+}
+
+/** What the server needs besides the new path, in order to accept the directory that it gets. */
+function mountDetails(mountPath: string, { path }: Directory, server: DatabaseContainer): string {
+  const { container, workload, database } = server;
+  const family = imageFamilyOf(container.image, database) ?? '';
+  const { startsAsUser, mustOwn, variable, option } = database.files ?? {};
+  const isUser =
+    isNonRoot(container, workload.pod) || !!startsAsUser || ['Bitnami', 'Percona'].includes(family);
+  const above = workload.disks
+    .flatMap((disk) => mountsOf(container, disk))
+    .filter((mount) => isBelow(mountPath, mount.mountPath) && !isBelow(mount.mountPath, mountPath))
+    .toSorted((left, right) => right.mountPath.length - left.mountPath.length)[0];
+  const subPath = above ? ` with ${lowerSubPath(above, mountPath, isUser)}` : '';
+  // The root of a mount belongs to root, and that of a new file system has lost+found.
+  const needsOwn = mustOwn && path === mountPath && path.startsWith('/') && (isUser || !above);
+  if (!needsOwn) return subPath;
+  const isOfOption = option && valueOfOption(option, directoryTextsOf(server));
+  return `${subPath} and set ${(!isOfOption && variable) || 'its data directory'} to ${path}/pgdata`;
 }

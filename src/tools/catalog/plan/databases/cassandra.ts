@@ -39,6 +39,11 @@ export const CASSANDRA = {
     subdirectories: { data: 'files', commitlog: 'commit log' },
     owner: { user: 999 },
   },
+  space: {
+    filledBy:
+      'snapshots, which it also takes before each DROP and TRUNCATE. List them with nodetool listsnapshots, and remove those that you do not need with nodetool clearsnapshot',
+    neverDelete: 'SSTables or the commit log',
+  },
   members: {
     isSharded: true,
     advice: 'Run `nodetool decommission` in one member at a time, before its pod is deleted.',

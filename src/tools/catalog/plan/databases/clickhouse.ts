@@ -23,6 +23,11 @@ export const CLICKHOUSE: Database = {
     advice: 'Move the data of a shard away first, and drop each replica with SYSTEM DROP REPLICA.',
   },
   crashRecovery: /Status file .* already exists - unclean restart/,
+  space: {
+    filledBy:
+      'its own log tables, such as system.trace_log and system.query_log. Once the server runs, truncate them, and give them a TTL',
+    neverDelete: 'files in store, data or metadata',
+  },
   protocol: {
     name: 'clickhouse',
     ports: [8123],

@@ -52,6 +52,11 @@ export const ELASTICSEARCH = {
     isSharded: true,
     advice: 'First exclude the nodes from shard allocation and from the voting configuration.',
   },
+  space: {
+    filledBy:
+      'old indices. Once the node runs, delete them through its API, and give them a lifecycle policy',
+    neverDelete: 'files in its data directory',
+  },
   protocol: {
     name: 'elasticsearch',
     ports: [9200],
@@ -66,7 +71,11 @@ export const ELASTICSEARCH = {
   logSigns: [
     { sign: /cannot (up|down)grade a node from version/, cause: 'version' },
     { sign: /AccessDeniedException\W+\S*\/data/, cause: 'owner' },
-    { sign: /not discovered or elected yet, an election requires/, cause: 'quorum' },
+    {
+      sign: /not discovered or elected yet, an election requires/,
+      cause: 'quorum',
+      endedBy: /(master|cluster-manager) node changed/,
+    },
   ],
   operators: [ECK],
   otherKinds: /^Elasticsearch\./,

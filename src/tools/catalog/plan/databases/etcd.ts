@@ -20,6 +20,11 @@ export const ETCD: Database = {
     quorum: true,
     advice: 'Remove one member at a time with `etcdctl member remove`, before its pod is deleted.',
   },
+  space: {
+    filledBy:
+      'the history of its keys. Once the server runs, run etcdctl compact and etcdctl defrag, and set --auto-compaction-retention',
+    neverDelete: 'files in member/wal or member/snap',
+  },
   protocol: {
     name: 'etcd',
     ports: [2379],
@@ -44,7 +49,22 @@ export const ETCD: Database = {
       advice:
         'The member has left the cluster, and starts again on its old PVC. While the others have a quorum, run etcdctl member add for it on one of them, and start it with an empty data directory and --initial-cluster-state=existing. For the next time, let it leave only on a scale-down, and then let it discard its data or set persistentVolumeClaimRetentionPolicy.whenScaled: Delete.',
     },
-    { sign: /etcdserver: no leader|RAFT NO LEADER|is starting a new election/, cause: 'quorum' },
+    {
+      sign: /(etcdserver:|health error;) no leader|RAFT NO LEADER|publish error: etcdserver: request timed out|failed to publish local member/,
+      cause: 'quorum',
+      endedBy: /elected leader|ready to serve client requests/,
+    },
+    {
+      sign: /\bNOSPACE\b|mvcc: database space exceeded/,
+      cause: 'quota',
+      endedBy: /alarm disarmed/,
+      advice:
+        'etcd has reached its space quota, and accepts no writes until its alarm NOSPACE is disarmed. A larger volume does not help. If a liveness probe kills it, remove that probe for the repair. Run etcdctl compact with the revision that etcdctl endpoint status -w json shows, which discards the history of the keys. Then run etcdctl defrag on one member after the other, and etcdctl alarm disarm. If the keys themselves fill the quota, delete some before you compact, or raise --quota-backend-bytes. For the next time, set --auto-compaction-retention.',
+    },
+    {
+      sign: /crc mismatch|wal: max entry size|read wal error|failed to read WAL|snapshot file doesn't exist/,
+      cause: 'damage',
+    },
   ],
   otherKinds: /^Etcd(Cluster)?\./,
 };

@@ -107,6 +107,11 @@ export const KAFKA = {
     'A broker hands its partitions over before it stops, and waits for a controller to confirm that.',
   crashRecovery:
     /(Recovering [1-9]\d* logs from|Attempting recovery for all logs in) .* no clean shutdown file/,
+  space: {
+    filledBy:
+      'topics whose retention allows more than the volume holds. Once the broker runs, lower retention.ms or retention.bytes',
+    neverDelete: 'log segments, meta.properties or the __cluster_metadata directory',
+  },
   protocol: {
     name: 'kafka',
     ports: [9092, 9093],

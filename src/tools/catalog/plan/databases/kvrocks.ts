@@ -14,6 +14,7 @@ export const KVROCKS: Database = {
       official: ['apache/kvrocks', 'Dockerfile'],
     },
     volume: '/var/lib/kvrocks',
+    startsAsUser: true,
     option: /dir/,
   },
   protocol: REDIS.protocol,

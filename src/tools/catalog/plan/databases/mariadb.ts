@@ -60,6 +60,7 @@ export const MARIADB: Database = {
   shutdown: MYSQL.shutdown,
   protocol: MYSQL.protocol,
   logSigns: MYSQL.logSigns,
+  space: MYSQL.space,
   operators: [OPERATOR],
   otherKinds: /^MariaDB\./i,
 };

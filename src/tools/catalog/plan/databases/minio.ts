@@ -42,6 +42,10 @@ export const MINIO = {
     isSharded: true,
     advice: 'A pool cannot shrink. Add a smaller pool, and decommission the old one.',
   },
+  space: {
+    filledBy: 'old versions of objects. Expire them with a lifecycle rule',
+    neverDelete: 'files on the volume, least of all in .minio.sys',
+  },
   protocol: {
     name: 's3',
     ports: [9000],

@@ -103,6 +103,11 @@ export const MONGODB: Database = {
   },
   shutdown: 'A member of a replica set waits up to 15 seconds for its clients before it stops.',
   crashRecovery: /Detected unclean shutdown/,
+  space: {
+    filledBy:
+      'the oplog, and the space of deleted documents, which it keeps for reuse. Once the server runs, shrink the oplog with replSetResizeOplog, and run compact',
+    neverDelete: 'the journal or any WiredTiger or .wt file',
+  },
   protocol: {
     name: 'mongodb',
     ports: [27_017, 27_018, 27_019],
@@ -121,7 +126,12 @@ export const MONGODB: Database = {
       sign: /WiredTiger\S*: .*(Permission denied|Operation not permitted)|lock file on a read-only directory/,
       cause: 'owner',
     },
-    { sign: /(can't|cannot) see a majority/i, cause: 'quorum' },
+    { sign: /WT_TRY_SALVAGE|starting MongoDB with --repair/, cause: 'damage' },
+    {
+      sign: /(can't|cannot) see a majority/i,
+      cause: 'quorum',
+      endedBy: /Election succeeded|"newState":"PRIMARY"/,
+    },
   ],
   operators: [ORDINAL, PERCONA],
   otherKinds: /^MongoDB(Community)?\./,

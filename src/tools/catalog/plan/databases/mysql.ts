@@ -80,6 +80,11 @@ export const MYSQL = {
   // MariaDB logs the same.
   crashRecovery: /InnoDB.*(Starting crash recovery|Database was not shut ?down normally)/,
   copiedFiles: /\bSST (received|complete)|xtrabackup|mariabackup/i,
+  space: {
+    filledBy:
+      'binary logs. Once the server runs, remove those that no replica or backup needs with PURGE BINARY LOGS, and set binlog_expire_logs_seconds',
+    neverDelete: 'ibdata1, the redo and undo logs or the binary logs by hand',
+  },
   protocol: {
     name: 'mysql',
     ports: [3306],
@@ -93,10 +98,15 @@ export const MYSQL = {
   },
   logSigns: [
     { sign: /Invalid MySQL server (up|down)grade|Unsupported redo log format/, cause: 'version' },
+    {
+      sign: /Data structure corruption|Database page corruption|Missing (MLOG|FILE)_CHECKPOINT/,
+      cause: 'damage',
+    },
     { sign: /ibdata1' must be writable|mysqld does not have the access rights/, cause: 'owner' },
     {
-      sign: /safe_to_bootstrap|failed to reach primary view|No nodes coming from prim view/i,
+      sign: /not (be )?safe to bootstrap|safe_to_bootstrap to 1|failed to reach primary view|No nodes coming from prim view/i,
       cause: 'membership',
+      endedBy: /New COMPONENT: primary = yes|Synchronized with group/,
       advice:
         'All members were down, and none may bootstrap the Galera cluster again. Find the member with the highest sequence number, set safe_to_bootstrap: 1 in its grastate.dat, and start it once with --wsrep-new-cluster. After a crash, grastate.dat has -1, and `mariadbd --wsrep-recover` (or `mysqld --wsrep-recover`) prints the number. For the next time, let the entry point do that, or use an operator that does.',
     },

@@ -19,7 +19,13 @@ export const NATS: Database = {
     forwardsWrites: true,
     syncSettings: 'sync_interval: always',
   },
-  logSigns: [{ sign: /JetStream has not established contact with a meta leader/, cause: 'quorum' }],
+  logSigns: [
+    {
+      sign: /JetStream has not established contact with a meta leader/,
+      cause: 'quorum',
+      endedBy: /JetStream cluster (new )?metadata leader/,
+    },
+  ],
   otherKinds: /^NatsCluster\./,
   forgetsPassword: true,
   mayBeCache: true,

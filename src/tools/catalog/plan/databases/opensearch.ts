@@ -31,5 +31,6 @@ export const OPENSEARCH: Database = {
   members: ELASTICSEARCH.members,
   protocol: ELASTICSEARCH.protocol,
   logSigns: ELASTICSEARCH.logSigns,
+  space: ELASTICSEARCH.space,
   otherKinds: /^OpenSearchCluster\./,
 };

@@ -176,6 +176,11 @@ export const POSTGRESQL: Database = {
     'After SIGTERM, PostgreSQL waits until all clients have disconnected. Add a preStop hook that runs `pg_ctl stop -m fast`, or sends SIGINT to the server.',
   awaitsClients: /received smart shutdown request|the database system is shutting down/,
   crashRecovery: /database system was not properly shut down; automatic recovery in progress/,
+  space: {
+    filledBy:
+      'write-ahead log that it keeps for an inactive replication slot, as after a scale-down, or for a failing archive_command. That fills a larger volume too. Once the server runs, look at pg_replication_slots and pg_stat_archiver, drop the slot of a replica that is gone for good with pg_drop_replication_slot, and set max_slot_wal_keep_size',
+    neverDelete: 'files in pg_wal or pg_xact',
+  },
   protocol: {
     name: 'postgres',
     ports: [5432],
@@ -189,6 +194,10 @@ export const POSTGRESQL: Database = {
   },
   logSigns: [
     { sign: /database files are incompatible with server/, cause: 'version' },
+    {
+      sign: /could not locate (a valid|required) checkpoint record|incorrect checksum in control file|invalid page in block|replication checkpoint has wrong magic/,
+      cause: 'damage',
+    },
     { sign: /data directory .* has wrong ownership/, cause: 'owner' },
     {
       sign: /could not change permissions of directory .*Operation not permitted/,

@@ -35,6 +35,11 @@ export const RABBITMQ: Database = {
     advice:
       'Remove one node at a time with `rabbitmqctl forget_cluster_node`, so that quorum queues keep their majority.',
   },
+  space: {
+    filledBy:
+      'queues that nobody consumes. Once the broker runs, find them with rabbitmqctl list_queues, and limit their length with a policy',
+    neverDelete: 'files in its mnesia directory',
+  },
   protocol: {
     name: 'rabbitmq',
     ports: [5672, 5671],

@@ -43,6 +43,11 @@ export const REDIS = {
         'It does so if it cannot save its snapshot. Its log has the reason just before that line. Usually, its directory is not writable or has no room.',
     },
   ],
+  space: {
+    filledBy:
+      'an append-only file whose rewrite fails for lack of space, and the temp-*.rdb and temp-*.aof files of interrupted saves. Once there is space for a second copy of the data, run BGREWRITEAOF',
+    neverDelete: 'dump.rdb, appendonly.aof or the files in appendonlydir',
+  },
   protocol: {
     name: 'redis',
     ports: [6379],
@@ -54,6 +59,10 @@ export const REDIS = {
   },
   logSigns: [
     { sign: /can't handle RDB format/i, cause: 'version' },
+    {
+      sign: /Unexpected end of file reading the append only|Wrong (RDB checksum|signature trying to load DB)|Unexpected EOF reading RDB|RDB CRC error/,
+      cause: 'damage',
+    },
     { sign: /(Can't open|Failed opening).*(append-only|RDB).*Permission denied/, cause: 'owner' },
     {
       sign: /CLUSTERDOWN/,
@@ -91,6 +100,7 @@ export const LIKE_REDIS = {
   stopRefusals: REDIS.stopRefusals,
   protocol: REDIS.protocol,
   logSigns: REDIS.logSigns,
+  space: REDIS.space,
   forgetsPassword: true,
   mayBeCache: true,
   savesOnStop: true,

@@ -15,6 +15,7 @@ export const SOLR: Database = {
       official: ['apache/solr-docker', '9.9/Dockerfile'],
     },
     volume: directoryOf,
+    startsAsUser: true,
     subdirectories: { data: 'files' },
   },
   versions: { digits: 1, opens: 'next', advice: REINDEX_ADVICE },

@@ -28,6 +28,11 @@ export const ZOOKEEPER: Database = {
     advice:
       'Remove one server at a time, and let the others restart with the shorter list before the next.',
   },
+  space: {
+    filledBy:
+      'old snapshots and transaction logs. Remove them with zkCleanup.sh, and set autopurge.purgeInterval',
+    neverDelete: 'myid, the newest snapshots or the transaction logs that belong to them',
+  },
   protocol: {
     name: 'zookeeper',
     ports: [2181, 2281],
@@ -37,7 +42,14 @@ export const ZOOKEEPER: Database = {
     forwardsWrites: true,
     syncSettings: 'forceSync=yes',
   },
-  logSigns: [{ sign: /Cannot open channel to \d+ at election address/, cause: 'quorum' }],
+  logSigns: [
+    // A member with a quorum also reports each peer that is down, so that line is no sign.
+    {
+      sign: /Notification time out: \d|ZooKeeperServer not running/,
+      cause: 'quorum',
+      endedBy: /LEADER ELECTION TOOK|Peer state changed: (following|leading)/,
+    },
+  ],
   otherKinds: /^ZookeeperCluster\./i,
   forgetsPassword: true,
 };

@@ -31,7 +31,7 @@ export const driver: Driver = {
       const headers =
         secretAccessKey === undefined
           ? {}
-          : signS3(request, { accessKeyId, secretAccessKey, region }, systemClock.now());
+          : await signS3(request, { accessKeyId, secretAccessKey, region }, systemClock.now());
       const answer = await client.send({ ...request, headers });
       if (answer.status === 200 || (tolerated && elementOf('Code', answer.body) === tolerated))
         return answer;

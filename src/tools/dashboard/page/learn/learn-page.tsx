@@ -1,132 +1,139 @@
 // The lesson as a guided tour. The learner predicts a result, and then watches the experiment run
-// beside a picture of the cluster.
-import { signal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
-import type { ExperimentView, Finding, LessonView, TranscriptLine } from '../../protocol.ts';
+// beside a picture of the cluster. Only a button changes the cluster, never the opening of a page.
+import type { ComponentChildren } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { AttemptsView, ExperimentView, LessonView } from '../../protocol.ts';
 import { subscribeToTopic, useTopic } from '../connection.ts';
 import { linkTo, currentRoute } from '../navigation.ts';
-import { CommandLine, Failure, StatusBadge } from '../parts/marks.tsx';
+import { sortedOverview } from '../overview/rows.ts';
+import { Failure } from '../parts/marks.tsx';
 import { LiveCluster } from './live-cluster.tsx';
+import { isUnderWay, Outcome } from './outcome.tsx';
+import { Stage } from './stage.tsx';
 
-interface Attempt {
-  readonly guess: number;
-  readonly lines: readonly TranscriptLine[];
-  readonly findings?: readonly Finding[];
-  readonly error?: string;
-}
+const SUMMARY = 'end';
 
-/** The learner's attempts by experiment ID. They persist across navigation. */
-const attempts = signal<Readonly<Record<string, Attempt>>>({});
-
-function run(id: string, guess: number): void {
-  let attempt: Attempt = { guess, lines: [] };
-  const change = (part: Partial<Attempt>) => {
-    attempt = { ...attempt, ...part };
-    attempts.value = { ...attempts.value, [id]: attempt };
-  };
-  change({});
-  subscribeToTopic(
-    'experiment',
-    { id },
-    {
-      data: (news) => change('line' in news ? { lines: [...attempt.lines, news.line] } : news),
-      end: (error) => error !== undefined && change({ error }),
-    },
-  );
+interface LessonState {
+  readonly lesson: LessonView;
+  readonly attempts: AttemptsView;
 }
 
 export function LearnPage() {
   const { data: lesson, error } = useTopic('lesson', {});
-  if (!lesson) return <Failure error={error} />;
+  const { data: attempts } = useTopic('attempts', {});
+  if (!lesson || !attempts) return <Failure error={error} />;
   const { experiments, titles } = lesson;
   // `#/learn/3` is the beginning of a step, `#/learn/names-stay` an experiment.
-  const word = currentRoute.value[1] ?? '1';
+  const word = currentRoute.value[1] || '1';
   const at = experiments.findIndex(({ id, step }) => id === word || `${step}` === word);
   const experiment = experiments[at];
+  const tab = (to: string, label: string) => (
+    <a
+      key={to}
+      href={linkTo('learn', to)}
+      aria-current={`${experiment?.step ?? word}` === to ? 'step' : undefined}
+    >
+      {label}
+    </a>
+  );
   return (
     <>
       <nav class="tabs" aria-label="Steps">
-        {titles.map((title, index) => (
-          <a
-            key={title}
-            href={linkTo('learn', `${index + 1}`)}
-            aria-current={experiment?.step === index + 1 ? 'step' : undefined}
-          >
-            {index + 1}. {title}
-          </a>
-        ))}
+        {titles.map((title, index) => tab(`${index + 1}`, `${index + 1}. ${title}`))}
+        {tab(SUMMARY, 'Summary')}
       </nav>
-      <div class="two even">
-        <div class="stack wide-gaps lesson">
-          {experiment ? (
-            <Experiment
-              key={experiment.id}
-              {...{ experiment, lesson }}
-              next={experiments[at + 1]?.id ?? 'end'}
-            />
-          ) : (
-            <Farewell lesson={lesson} />
-          )}
+      {at === 0 && <p class="welcome">{lesson.welcome}</p>}
+      {experiment ? (
+        <Experiment
+          key={experiment.id}
+          {...{ experiment, lesson, attempts }}
+          next={experiments[at + 1]?.id ?? SUMMARY}
+        />
+      ) : word === SUMMARY ? (
+        <Summary {...{ lesson, attempts }} />
+      ) : (
+        <div class="stack lesson">
+          <Heading>The lesson has no such page</Heading>
+          <p>Choose one of the steps above.</p>
         </div>
-        <div class="stack wide-gaps beside">
-          {at === 0 && <p class="card">{lesson.welcome}</p>}
-          <LiveCluster />
-          {experiment && (
-            <Transcript attempt={attempts.value[experiment.id]} entrance={lesson.entrance} />
-          )}
-        </div>
-      </div>
+      )}
     </>
   );
 }
 
-function Experiment(props: { experiment: ExperimentView; lesson: LessonView; next: string }) {
-  const { experiment, lesson, next } = props;
-  const { id, step, words, manifests, intro, question, choices } = experiment;
-  const attempt = attempts.value[id];
+function Heading({ children }: { children: ComponentChildren }) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     heading.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
-    // Prepare the experiment while the learner reads. Errors are ignored, because they occur again
-    // when the experiment runs.
-    if (!attempt) subscribeToTopic('prepare', { id }, { data() {} });
   }, []);
   return (
-    <>
-      <h1 ref={heading} tabIndex={-1}>
-        {lesson.titles[step - 1]}{' '}
-        <small>
-          step {step} of {lesson.titles.length}
-        </small>
-      </h1>
-      <Words words={words} />
-      {manifests.map(({ name, text }) => (
-        <details key={name}>
-          <summary>The manifest {name}</summary>
-          <pre class="card output" tabIndex={0}>
-            {text}
-          </pre>
-        </details>
-      ))}
-      <p>{intro}</p>
-      <section class="card stack" aria-label="Your guess">
-        <h2>{question}</h2>
-        {choices.map((choice, index) => (
-          <button
-            key={choice}
-            class="choice"
-            aria-pressed={attempt?.guess === index}
-            onClick={() => attempt ?? run(id, index)}
-            data-stop
-          >
-            {choice}
-          </button>
+    <h1 ref={heading} tabIndex={-1}>
+      {children}
+    </h1>
+  );
+}
+
+function Experiment(props: LessonState & { experiment: ExperimentView; next: string }) {
+  const { experiment, lesson, attempts, next } = props;
+  const { id, step, words, manifests, intro, question, choices } = experiment;
+  const attempt = attempts.byId[id];
+  const [error, setError] = useState<string>();
+  const send = (request: { id: string; guess: number } | { cancel: true }) =>
+    void subscribeToTopic('experiment', request, { data() {}, end: setError });
+  const cancels = isUnderWay(attempts.byId[attempts.latest ?? '']);
+  return (
+    <div class="lesson-grid">
+      <div class="stack wide-gaps lesson">
+        <Heading>
+          {lesson.titles[step - 1]}{' '}
+          <small>
+            step {step} of {lesson.titles.length}
+          </small>
+        </Heading>
+        <Words words={words} />
+        {manifests.map(({ name, text }) => (
+          <details key={name}>
+            <summary>The manifest {name}</summary>
+            <pre class="card output" tabIndex={0}>
+              {text}
+            </pre>
+          </details>
         ))}
-      </section>
-      <div role="status">{attempt && <Outcome {...{ experiment, attempt, next }} />}</div>
-      <Words words={experiment.laterWords} />
-    </>
+        <p>{intro}</p>
+        <section class="card stack" aria-label="Your guess">
+          <h2>{question}</h2>
+          {/* On the first page, the welcome says so. */}
+          {!attempt && step > 1 && (
+            <p class="soft note">
+              Your guess {cancels && 'cancels the experiment that is still running, and '}resets the
+              cluster. That undoes your own changes, and deletes your files there.
+            </p>
+          )}
+          {choices.map((choice, guess) => (
+            <button
+              key={choice}
+              class="choice"
+              aria-pressed={attempt?.guess === guess}
+              onClick={() => attempt ?? send({ id, guess })}
+              data-stop
+            >
+              {choice}
+            </button>
+          ))}
+        </section>
+        <Failure error={error} />
+      </div>
+      <Stage
+        {...{ attempt, isLatest: attempts.latest === id, entrance: lesson.entrance }}
+        runAgain={() => attempt && send({ id, guess: attempt.guess })}
+        cancel={() => send({ cancel: true })}
+      />
+      <div class="stack wide-gaps lesson">
+        <div role="status">{attempt && <Outcome {...{ experiment, attempt, next }} />}</div>
+        <Words words={experiment.laterWords} />
+      </div>
+    </div>
   );
 }
 
@@ -142,94 +149,37 @@ function Words({ words }: Pick<ExperimentView, 'words'>) {
   );
 }
 
-const MISTAKES = { belief: 'A common misconception', habit: 'A common mistake' };
-
-function Outcome(props: { experiment: ExperimentView; attempt: Attempt; next: string }) {
-  const { id, choices, answer, mistake, moral } = props.experiment;
-  const { guess, findings, error } = props.attempt;
-  const card = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    card.current?.scrollIntoView({ block: 'nearest' });
-  }, [findings]);
-  if (!findings && error === undefined) return <p class="soft">The experiment is running…</p>;
+function Summary({ lesson, attempts: { byId } }: LessonState) {
+  const judged = lesson.experiments.filter(({ id }) => byId[id]?.isJudged);
+  const right = judged.filter(({ id, answer }) => byId[id]?.guess === answer);
+  const open = Object.keys(byId).length - judged.length;
   return (
-    <div ref={card} class={`verdict ${guess === answer ? 'ok' : 'wait'}`}>
-      <Failure error={error} />
-      {findings && (
-        <p class="says">
-          <b>{guess === answer ? 'Right.' : 'Not quite.'}</b> The answer: {choices[answer]}
-        </p>
-      )}
-      {findings?.map(({ claim, holds }) => (
-        <p key={claim}>
-          <StatusBadge tone={holds ? 'ok' : 'bad'}>{holds ? 'seen' : 'not observed'}</StatusBadge>{' '}
-          {claim}
-        </p>
-      ))}
-      {findings && mistake && (
-        <p>
-          <b>{MISTAKES[mistake.kind]}:</b> {mistake.text}.
-        </p>
-      )}
-      {findings && <p>{moral}</p>}
-      <p class="buttons">
-        <button onClick={() => run(id, guess)}>Run it again</button>
-        <a class="button main" href={linkTo('learn', props.next)} data-stop>
-          Next
-        </a>
-      </p>
-    </div>
-  );
-}
-
-function Transcript({ attempt, entrance }: { attempt: Attempt | undefined; entrance: string }) {
-  const box = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    box.current?.scrollTo({ top: box.current.scrollHeight });
-  }, [attempt?.lines]);
-  if (!attempt) return null;
-  return (
-    <section class="card stack" aria-label="Transcript">
-      <h2>Commands and events</h2>
-      <div
-        ref={box}
-        class="transcript"
-        role="log"
-        aria-label="Commands"
-        aria-live="off"
-        tabIndex={0}
-      >
-        {attempt.lines.map(({ type, text }, at) => (
-          <div key={at} class={`is-${type}`}>
-            {text}
-          </div>
-        ))}
+    <div class="lesson-grid">
+      <div class="stack wide-gaps lesson">
+        <Heading>Summary</Heading>
+        <p>{lesson.farewell}</p>
+        {judged.length > 0 && (
+          <p>
+            You guessed {right.length} of {judged.length} right.
+          </p>
+        )}
+        {open > 0 && <p>Guesses that do not count, because their result was not seen: {open}.</p>}
+        {sortedOverview.value.rows.length > 0 ? (
+          <p>
+            You can <a href={linkTo('')}>explore this cluster</a>.
+          </p>
+        ) : (
+          <p>
+            The cluster is empty now. To have something to explore, run{' '}
+            <a href={linkTo('learn', 'names-stay')}>the experiment that creates db</a>, or{' '}
+            <a href={linkTo('plan')}>apply a manifest of your own</a>.
+          </p>
+        )}
+        <p>The cluster is deleted when you press Ctrl-C in the terminal.</p>
       </div>
-      <details>
-        <summary>Try these commands yourself</summary>
-        <p class="soft">Run this in a terminal first. You need kubectl.</p>
-        <CommandLine text={entrance} />
-      </details>
-    </section>
-  );
-}
-
-function Farewell({ lesson }: { lesson: LessonView }) {
-  const guessed = lesson.experiments.filter(({ id }) => attempts.value[id]);
-  const right = guessed.filter(({ id, answer }) => attempts.value[id]?.guess === answer);
-  return (
-    <>
-      <h1>Summary</h1>
-      <p>{lesson.farewell}</p>
-      {guessed.length > 0 && (
-        <p>
-          You guessed {right.length} of {guessed.length} right.
-        </p>
-      )}
-      <p>
-        You can <a href={linkTo('')}>explore this cluster</a>. It is deleted when you press Ctrl-C
-        in the terminal.
-      </p>
-    </>
+      <div class="stack beside">
+        <LiveCluster />
+      </div>
+    </div>
   );
 }

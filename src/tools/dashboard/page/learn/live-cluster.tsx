@@ -9,7 +9,7 @@ export function LiveCluster() {
   // Sorted by name rather than severity, so that rows do not move.
   const rows = sortedOverview.value.rows.toSorted((a, b) => a.name.localeCompare(b.name));
   const volumes = useTopic('volumes', { search: '' }).data?.rows ?? [];
-  const left = volumes.filter(({ isLeft, set }) => isLeft && !set);
+  const left = volumes.filter(({ use, set }) => use !== 'used' && !set);
   return (
     <section class="stack live" aria-label="Your cluster">
       <h2>Your cluster, live</h2>

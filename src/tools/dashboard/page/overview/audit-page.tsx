@@ -1,22 +1,29 @@
 // Which data is at risk: the rows and findings of `ordinal audit`.
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import type { AuditResultView } from '../../protocol.ts';
+import { nowMs } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
-import { chosenNamespace } from '../navigation.ts';
+import { currentFilter } from '../navigation.ts';
 import { Failure, MessageText, StatusBadge } from '../parts/marks.tsx';
 import { Steps } from '../parts/reasons.tsx';
+import { clockText } from '../words.ts';
 
-export function AuditPage() {
-  const [round, setRound] = useState(0);
-  const { data, error, isStale } = useTopic('audit', { namespace: chosenNamespace.value, round });
+/** The audit is repeated when the cluster returns. */
+export function AuditPage({ isReachable }: { isReachable: boolean }) {
+  const [askedMs, setAskedMs] = useState(nowMs);
+  const { namespace } = currentFilter();
+  const startedMs = useMemo(nowMs, [askedMs, isReachable, namespace]);
+  const round = `${startedMs} ${isReachable}`;
+  const { data, error, isStale } = useTopic('audit', { ...currentFilter(), round });
   return (
     <>
       <h1>{data?.summary ?? 'Audit'}</h1>
       <Failure error={error} />
       <p>
-        <button disabled={isStale} onClick={() => setRound(round + 1)}>
+        <button disabled={isStale} onClick={() => setAskedMs(nowMs())}>
           {isStale ? 'Reading the cluster' : 'Audit again'}
-        </button>
+        </button>{' '}
+        {data && <span class="soft">This is the cluster as it was at {clockText(startedMs)}.</span>}
       </p>
       {data && data.table.length > 0 && <Table view={data} />}
       {data?.groups.map((group) => (

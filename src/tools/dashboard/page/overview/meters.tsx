@@ -1,15 +1,16 @@
 // The overview's four meters, which summarize the cluster.
+import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import type { Meter } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { linkTo } from '../navigation.ts';
-import { bytesText, coresText, countWithNoun, durationText } from '../words.ts';
+import { bytesText, coresText, countWithNoun } from '../words.ts';
 
 export function Meters() {
   const { data } = useTopic('meters', {});
   if (!data) return null;
   const { cpu, memory, volumes, fullest, left } = data;
   const forecast =
-    fullest?.fullInMs === undefined ? '' : `, full in ${durationText(fullest.fullInMs)}`;
+    fullest?.fullInMs === undefined ? '' : `, full in ${humanDuration(fullest.fullInMs)}`;
   return (
     <section class="meters" aria-label="Cluster metrics">
       <Trend title="CPU of pods" meter={cpu} text={coresText} unit=" cores" />
@@ -34,11 +35,13 @@ export function Meters() {
       <a class="card" href={linkTo('volumes')}>
         <span class="soft">Unused volumes</span>
         <b>
-          {left.count === 0
-            ? 'none'
-            : `${countWithNoun(left.count, 'volume')}, ${bytesText(left.bytes)}`}
+          {!left
+            ? 'not known'
+            : left.count === 0
+              ? 'none'
+              : `${countWithNoun(left.count, 'volume')}, ${bytesText(left.bytes)}`}
         </b>
-        {left.count > 0 && <span class="soft">no pod uses them</span>}
+        {left && left.count > 0 && <span class="soft">no workload uses them</span>}
       </a>
     </section>
   );

@@ -8,8 +8,7 @@ import { bytesText, coresText, countWithNoun } from '../words.ts';
 
 export function NodesPage() {
   const { data, error } = useTopic('nodes', { search: searchQuery.value });
-  const { rows = [] } = data ?? {};
-  const bad = rows.filter(({ tone }) => tone === 'bad').length;
+  const { rows = [], bad = 0 } = data ?? {};
   return (
     <>
       <h1>

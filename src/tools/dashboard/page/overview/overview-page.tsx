@@ -6,16 +6,7 @@ import { countWithNoun } from '../words.ts';
 import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';
 import { isSet, keyOf, sortedOverview, TONE_ORDER } from './rows.ts';
-
-/** Each search word must match the row's name, namespace, kind or reason, or one of its pods. */
-function found(rows: readonly OverviewRow[], text: string): readonly OverviewRow[] {
-  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  if (words.length === 0) return rows;
-  return rows.filter(({ namespace, name, kind, line }) => {
-    const all = `${namespace}/${name} ${kind} ${line}`.toLowerCase();
-    return words.every((word) => all.includes(word) || word.startsWith(`${name}-`));
-  });
-}
+import { searchRows } from './search-rows.ts';
 
 /**
  * The longest list below which the meters are placed. Below a longer one, they would be out of
@@ -28,7 +19,8 @@ export function OverviewPage() {
   const chosen = chosenNamespace.value;
   const all =
     chosen === '' ? everywhere : everywhere.filter(({ namespace }) => namespace === chosen);
-  const rows = found(all, searchQuery.value);
+  const { exact, others: rows } = searchRows(all, searchQuery.value);
+  const isSearch = searchQuery.value.trim() !== '';
   const troubled = rows.filter(({ tone }) => TONE_ORDER[tone] < TONE_ORDER.ok);
   const well = rows.slice(troubled.length);
   const list = (label: string, items: readonly OverviewRow[]) =>
@@ -52,12 +44,18 @@ export function OverviewPage() {
         )}
       </h1>
       {isComplete && all.length === 0 && <Beginning />}
-      {all.length > 0 && rows.length === 0 && <p class="soft">No workload matches the search.</p>}
+      {all.length > 0 && isSearch && <p class="soft">{matchText(exact.length + rows.length)}</p>}
+      {list('Workloads with this name', exact)}
       {list('Workloads with pending work or problems', troubled)}
       {well.length > SHORT_LIST_MAX ? parts.toReversed() : parts}
     </>
   );
 }
+
+const matchText = (count: number) =>
+  count === 0
+    ? 'No workload matches the search.'
+    : `The search finds ${countWithNoun(count, 'workload')}.`;
 
 function headline(rows: readonly OverviewRow[], isComplete: boolean): string {
   const count = (tone: string) => rows.filter((row) => row.tone === tone).length;
@@ -82,14 +80,21 @@ function Beginning() {
   );
 }
 
+/** A longer name takes room from the reason. */
+const SHORT_NAME_MAX = 22;
+
 const WORDS = { bad: 'needs attention', wait: 'in progress', ok: 'healthy', rest: 'inactive' };
 
 function SetRow({ row }: { row: OverviewRow }) {
   const { name, namespace, kind, tone, line, sinceMs, minis, more, ready, wanted } = row;
   return (
-    <a class="set" href={linkTo(...routeOf(row))} data-stop>
+    <a
+      class={name.length > SHORT_NAME_MAX ? 'set long' : 'set'}
+      href={linkTo(...routeOf(row))}
+      data-stop
+    >
       <span class="who">
-        <b>{name}</b>
+        <b title={name}>{name}</b>
         <span class="soft">
           {namespace} · {kind}
         </span>

@@ -19,7 +19,8 @@ subscribeToTopic('rows', {}, { data: take });
 
 export const TONE_ORDER = { bad: 0, wait: 1, ok: 2, rest: 3 };
 export const isSet = ({ kind }: Ref) => kind === 'StatefulSet' || kind === 'OrdinalSet';
-const compare = (left: string, right: string) => (left < right ? -1 : left > right ? 1 : 0);
+/** `web-2` before `web-10`. */
+const collator = new Intl.Collator('en', { numeric: true });
 
 export const sortedOverview = computed(() => ({
   ...state.value,
@@ -27,7 +28,7 @@ export const sortedOverview = computed(() => ({
     (a, b) =>
       TONE_ORDER[a.tone] - TONE_ORDER[b.tone] ||
       Number(isSet(b)) - Number(isSet(a)) ||
-      compare(a.namespace, b.namespace) ||
-      compare(a.name, b.name),
+      collator.compare(a.namespace, b.namespace) ||
+      collator.compare(a.name, b.name),
   ),
 }));

@@ -9,8 +9,7 @@ import { countWithNoun } from '../words.ts';
 
 export function ServicesPage() {
   const { data, error } = useTopic('services', currentFilter());
-  const { rows = [] } = data ?? {};
-  const bad = rows.filter(({ tone }) => tone === 'bad').length;
+  const { rows = [], bad = 0 } = data ?? {};
   return (
     <>
       <h1>

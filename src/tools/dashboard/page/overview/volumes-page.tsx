@@ -1,39 +1,42 @@
 // Lists all volumes with their owner, age and size, orphaned ones first.
 import type { VolumeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { currentFilter, linkTo, refOf, routeOf } from '../navigation.ts';
+import { currentFilter, linkTo, refOf, routeOf, searchQuery } from '../navigation.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
-import { Age, Failure, VolumeUsageBar, HIGH_PERCENT, TruncatedListNote } from '../parts/marks.tsx';
+import { Age, Failure, VolumeUsageBar, TruncatedListNote } from '../parts/marks.tsx';
 import { bytesText, countWithNoun } from '../words.ts';
 import { Snapshots } from './snapshots.tsx';
 
+const TITLES = { unused: 'Unused', kept: 'Not mounted, but kept', used: 'In use' };
+
 export function VolumesPage() {
   const { data, error } = useTopic('volumes', currentFilter());
-  const { rows = [] } = data ?? {};
-  const left = rows.filter(({ isLeft }) => isLeft);
-  const bytes = left.reduce((sum, { capacityBytes }) => sum + capacityBytes, 0);
-  const high = rows.filter(({ full = 0 }) => full >= HIGH_PERCENT);
+  const { rows = [], unused, nearlyFull = 0, unknown } = data ?? {};
   const verdicts = [
-    high.length > 0 && `${countWithNoun(high.length, 'volume')} full or almost full`,
-    left.length > 0 && `${countWithNoun(left.length, 'volume')} unused, ${bytesText(bytes)}`,
+    nearlyFull > 0 && `${countWithNoun(nearlyFull, 'volume')} full or almost full`,
+    unused?.count && `${countWithNoun(unused.count, 'volume')} unused, ${bytesText(unused.bytes)}`,
   ].filter(Boolean);
   return (
     <>
       <h1>
-        {verdicts.join('; ') || (data ? 'There are no unused volumes' : 'Volumes')}
+        {verdicts.join('; ') || (data && !unknown ? 'There are no unused volumes' : 'Volumes')}
         <TruncatedListNote list={data} />
       </h1>
       <Failure error={error} />
-      <Table title="Unused" rows={left} />
-      <Table title="In use" rows={rows.slice(left.length)} />
+      {unknown && <p class="soft">{unknown}</p>}
+      {data?.total === 0 && searchQuery.value !== '' && (
+        <p class="soft">No volume matches the search.</p>
+      )}
+      {[...new Set(rows.map(({ use }) => use))].map((use) => (
+        <Table key={use} title={TITLES[use]} rows={rows.filter((row) => row.use === use)} />
+      ))}
       <Snapshots />
     </>
   );
 }
 
 function Table({ title, rows }: { title: string; rows: readonly VolumeRow[] }) {
-  if (rows.length === 0) return null;
   return (
     <section class="card">
       <h2>{title}</h2>
@@ -56,7 +59,7 @@ function Table({ title, rows }: { title: string; rows: readonly VolumeRow[] }) {
 }
 
 function Volume({ row }: { row: VolumeRow }) {
-  const { name, namespace, whose, set, createdMs, isLeft } = row;
+  const { name, namespace, whose, set, createdMs, canDelete } = row;
   return (
     <tr>
       <th scope="row" class="who">
@@ -71,7 +74,7 @@ function Volume({ row }: { row: VolumeRow }) {
       <td>
         <span class="tools">
           {namespace !== '' && <ClaimButtons claim={row} namespace={namespace} />}
-          {isLeft && (
+          {canDelete && (
             <ActionButton
               action={{ type: 'discard', target: refOf(row) }}
               title={`Delete ${name}`}

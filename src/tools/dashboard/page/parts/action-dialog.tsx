@@ -1,12 +1,13 @@
 // Every button that changes something asks first, and shows the command that it is going to run.
 import { signal } from '@preact/signals';
-import { useState } from 'preact/hooks';
-import type { DashboardAction } from '../../protocol.ts';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ActionPreview, DashboardAction, RestoreChoices } from '../../action-protocol.ts';
 import { runAfterDelay } from '../browser/browser-clock.ts';
 import { subscribeToTopic, useTopic } from '../connection.ts';
 import { capitalize } from '../words.ts';
 import { CommandLine, Failure } from './marks.tsx';
 import { Modal } from './modal.tsx';
+import { TextDiff } from './text-diff.tsx';
 
 export interface ActionRequest {
   readonly action: DashboardAction;
@@ -17,18 +18,20 @@ export interface ActionRequest {
   readonly fields?: { readonly value?: string; readonly other?: string };
   /** For an action that destroys data: the name that the user must type to confirm. */
   readonly confirm?: string;
-  readonly onDone?: () => void;
+  /** Further inputs, with their labels. */
+  readonly choices?: Readonly<Partial<Record<keyof RestoreChoices, string>>>;
+  readonly onDone?: (action: DashboardAction) => void;
 }
 
 const requested = signal<ActionRequest | undefined>(undefined);
-const outcome = signal('');
+const outcome = signal<{ text: string; stays: boolean } | undefined>(undefined);
 const OUTCOME_MS = 8000;
 let forgetOutcome = () => {};
 
-function tell(text: string): void {
-  outcome.value = text;
+function tell(text: string, { stays = false } = {}): void {
+  outcome.value = { text, stays };
   forgetOutcome();
-  forgetOutcome = runAfterDelay(OUTCOME_MS, () => (outcome.value = ''));
+  if (!stays) forgetOutcome = runAfterDelay(OUTCOME_MS, () => (outcome.value = undefined));
 }
 
 /** The button is disabled, with the reason, if the user lacks permission. */
@@ -60,7 +63,16 @@ export function ActionDialog() {
           <ActionForm request={request} close={close} />
         </Modal>
       )}
-      <div role="status">{outcome.value !== '' && <p class="toast">{outcome.value}</p>}</div>
+      <div role="status">
+        {outcome.value && (
+          <p class="toast">
+            {outcome.value.text}{' '}
+            {outcome.value.stays && (
+              <button onClick={() => (outcome.value = undefined)}>Dismiss</button>
+            )}
+          </p>
+        )}
+      </div>
     </>
   );
 }
@@ -68,45 +80,155 @@ export function ActionDialog() {
 /** Longer output keeps the dialog open instead of appearing in a toast. */
 const TOAST_LINES_MAX = 5;
 
+interface RunState {
+  readonly output: string;
+  readonly isRunning?: boolean;
+  readonly error?: string;
+  /** Set if the action was refused for its outdated preview. */
+  readonly unconfirmed?: readonly string[];
+}
+
 function useRun(request: ActionRequest, close: () => void) {
-  const [state, set] = useState<{ output: string; isRunning?: boolean; error?: string }>({
-    output: '',
-  });
+  const [state, set] = useState<RunState>({ output: '' });
+  const [round, setRound] = useState(0);
   const run = (action: DashboardAction) => {
-    let output = '';
-    set({ output, isRunning: true });
+    let now: RunState = { output: '' };
+    let isJob = false;
+    set({ ...now, isRunning: true });
     subscribeToTopic('run', action, {
-      data: (text) => set({ output: (output += text), isRunning: true }),
+      data(event) {
+        isJob ||= 'job' in event;
+        if ('output' in event) now = { ...now, output: now.output + event.output };
+        if ('unconfirmed' in event) now = { ...now, ...event };
+        set({ ...now, isRunning: true });
+      },
       end(error) {
-        set({ output, ...(error === undefined ? {} : { error }) });
+        set({
+          ...now,
+          ...(now.unconfirmed && { output: '' }),
+          ...(error !== undefined && { error }),
+        });
+        if (now.unconfirmed) setRound(round + 1);
         const isOpen = requested.peek() === request;
-        if (error === undefined) request.onDone?.();
-        const isLong = output.trim().split('\n').length > TOAST_LINES_MAX;
+        if (error === undefined) request.onDone?.(action);
+        const output = now.output.trim();
+        const isLong = output.split('\n').length > TOAST_LINES_MAX;
         if (isOpen && (error !== undefined || isLong)) return;
-        tell(`${output.trim()} ${error ?? ''}`.trim() || 'Done.');
+        if (isJob) scrollTo(0, 0);
+        else
+          tell(`${output} ${error ?? ''}`.trim() || 'Done.', {
+            stays: error !== undefined || isLong,
+          });
         if (isOpen) close();
       },
     });
   };
-  return { ...state, run, isDone: !state.isRunning && state.output !== '' && !state.error };
+  const isDone = !state.isRunning && state.output !== '' && !state.error;
+  return { ...state, run, round, isDone };
 }
 
 function ActionForm({ request, close }: { request: ActionRequest; close: () => void }) {
-  const { verb, fields = {} } = request;
   const [action, setAction] = useState(request.action);
-  const [typed, setTyped] = useState('');
-  const { data: preview, error: fault, isStale } = useTopic('preview', action);
-  const { output, error, isRunning, isDone, run } = useRun(request, close);
-  const { losses = [], warnings = [] } = preview ?? {};
+  const { output, error, isRunning, isDone, unconfirmed = [], run, round } = useRun(request, close);
+  const asked = { ...action, round };
+  const { data: preview, error: fault, isStale } = useTopic('preview', asked);
+  const { doubts = [], commands = [], plan } = preview ?? {};
+  const losses = [...new Set([...(preview?.losses ?? []), ...unconfirmed])];
   const confirm = request.confirm ?? (losses.length > 0 ? 'lose data' : undefined);
-  const isReady = preview && !preview.refusal && !isStale && (!confirm || typed === confirm);
+  // What was typed for one list of losses does not confirm another.
+  const subject = JSON.stringify([round, losses]);
+  const [answer, setAnswer] = useState({ subject, text: '' });
+  const typed = answer.subject === subject ? answer.text : '';
+  const isSound = preview && !preview.refusal && !preview.isPending;
+  const isReady = isSound && !isStale && (!confirm || typed === confirm);
   const canRun = isReady === true && !isRunning && !isDone;
   const submit = (event: Event) => {
     event.preventDefault();
-    if (canRun) run({ ...action, confirmed: losses });
+    const shown = { commands, ...(plan !== undefined && { plan }) };
+    if (canRun) run({ ...action, shown, confirmed: [...losses, ...doubts] });
   };
   return (
     <form onSubmit={submit}>
+      <Inputs request={request} action={action} onChange={setAction} />
+      {(!preview || preview.isPending) && fault === undefined && (
+        <p class="soft">Checking what this would do…</p>
+      )}
+      {preview && <Consequences preview={{ ...preview, losses }} />}
+      {output !== '' && (
+        <pre class="output" tabIndex={0}>
+          {output}
+        </pre>
+      )}
+      <Failure error={fault ?? preview?.refusal ?? error} />
+      <footer>
+        {confirm && isSound && (
+          <Field
+            takesFocus
+            label={`Type ${confirm} to confirm`}
+            value={typed}
+            onInput={(text) => setAnswer({ subject, text })}
+          />
+        )}
+        <p class="buttons">
+          <button type="button" onClick={close}>
+            {isRunning || isDone ? 'Close' : 'Cancel'}
+          </button>
+          <button class={confirm ? 'danger' : 'main'} aria-disabled={!canRun}>
+            {isRunning ? 'Running…' : request.verb}
+          </button>
+        </p>
+      </footer>
+    </form>
+  );
+}
+
+function Consequences({ preview }: { preview: ActionPreview }) {
+  const { note, diff, plan, warnings, doubts = [], losses, commands } = preview;
+  return (
+    <>
+      {note && <p>{note}</p>}
+      {diff && <TextDiff {...diff} />}
+      {plan && (
+        <pre class="output" tabIndex={0}>
+          {plan}
+        </pre>
+      )}
+      {warnings.map((warning) => (
+        <p key={warning} class="warning">
+          {capitalize(warning)}
+        </p>
+      ))}
+      {doubts.map((doubt) => (
+        <p key={doubt} class="warning">
+          <b>Restore although {doubt}?</b>
+        </p>
+      ))}
+      {losses.map((loss) => (
+        <Failure key={loss} error={capitalize(loss)} />
+      ))}
+      {commands.map((text) => (
+        <CommandLine key={text} text={text} />
+      ))}
+    </>
+  );
+}
+
+const SWITCHES = ['suspend', 'allowFailed', 'mayReachOriginal'];
+
+function Inputs(props: {
+  request: ActionRequest;
+  action: DashboardAction;
+  onChange: (action: DashboardAction) => void;
+}) {
+  const {
+    request: { fields = {}, choices },
+    action,
+    onChange,
+  } = props;
+  const choose = (name: string, value: string | boolean) =>
+    onChange({ ...action, options: { ...action.options, [name]: value } });
+  return (
+    <>
       {(['value', 'other'] as const).map(
         (name) =>
           fields[name] && (
@@ -114,44 +236,54 @@ function ActionForm({ request, close }: { request: ActionRequest; close: () => v
               key={name}
               label={fields[name]}
               value={action[name] ?? ''}
-              onInput={(text) => setAction({ ...action, [name]: text })}
+              onInput={(text) => onChange({ ...action, [name]: text })}
             />
           ),
       )}
-      {preview?.note && <p>{preview.note}</p>}
-      {warnings.map((warning) => (
-        <p key={warning}>{capitalize(warning)}</p>
-      ))}
-      {losses.map((loss) => (
-        <Failure key={loss} error={capitalize(loss)} />
-      ))}
-      {preview?.commands.map((text) => (
-        <CommandLine key={text} text={text} />
-      ))}
-      {confirm && <Field label={`Type ${confirm} to confirm`} value={typed} onInput={setTyped} />}
-      {output !== '' && (
-        <pre class="output" tabIndex={0}>
-          {output}
-        </pre>
+      {choices && (
+        <details class="choices">
+          <summary>More options</summary>
+          {Object.entries(choices).map(([name, label]) =>
+            SWITCHES.includes(name) ? (
+              <label key={name}>
+                <input
+                  type="checkbox"
+                  onChange={({ currentTarget }) => choose(name, currentTarget.checked)}
+                />{' '}
+                {label}
+              </label>
+            ) : (
+              <Field
+                key={name}
+                label={label}
+                value={`${action.options?.[name as keyof RestoreChoices] ?? ''}`}
+                onInput={(text) => choose(name, text)}
+              />
+            ),
+          )}
+        </details>
       )}
-      <Failure error={fault ?? preview?.refusal ?? error} />
-      <p class="buttons">
-        <button type="button" onClick={close}>
-          {isRunning || isDone ? 'Close' : 'Cancel'}
-        </button>
-        <button class={confirm ? 'danger' : 'main'} aria-disabled={!canRun}>
-          {isRunning ? 'Running…' : verb}
-        </button>
-      </p>
-    </form>
+    </>
   );
 }
 
-function Field(props: { label: string; value: string; onInput: (text: string) => void }) {
+function Field(props: {
+  label: string;
+  value: string;
+  onInput: (text: string) => void;
+  takesFocus?: boolean;
+}) {
+  const input = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    // The field appears after the preview, when the user may be typing in another one.
+    if (props.takesFocus && !(document.activeElement instanceof HTMLInputElement))
+      input.current?.focus({ preventScroll: true });
+  }, []);
   return (
     <label class="field">
       {props.label}
       <input
+        ref={input}
         type="text"
         value={props.value}
         spellcheck={false}

@@ -1,25 +1,27 @@
 // The ports that are forwarded, as links, on every page until they are stopped.
-import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { PortForward, Ref } from '../../protocol.ts';
-import { subscribeToTopic } from '../connection.ts';
+import type { Ref } from '../../protocol.ts';
+import { useTopicWithInput } from '../connection.ts';
 import { ActionButton } from './action-dialog.tsx';
+import { Failure } from './marks.tsx';
 
 export function PortForwardList() {
-  const [forwards, setForwards] = useState<readonly PortForward[]>([]);
-  const topic = useMemo(() => subscribeToTopic('forwards', {}, { data: setForwards }), []);
-  useEffect(() => () => topic.close(), [topic]);
+  const { data: forwards = [], input } = useTopicWithInput('forwards');
   return (
     <>
-      {forwards.map(({ name, port, url }) => (
-        <p key={url} class="banner">
-          Port {port} of <b>{name}</b> is forwarded to{' '}
-          <a href={url} target="_blank" rel="noreferrer">
-            {url}
-          </a>
-          <button class="quiet" onClick={() => topic.input({ stop: url })}>
-            Stop
+      {forwards.map(({ name, port, url, problem, hasEnded }) => (
+        <div key={url} class="banner">
+          {hasEnded ? 'The forwarding of port' : 'Port'} {port} of <b>{name}</b>{' '}
+          {hasEnded ? 'has ended.' : 'is forwarded to '}
+          {!hasEnded && (
+            <a href={url} target="_blank" rel="noreferrer">
+              {url}
+            </a>
+          )}
+          <button class="quiet" onClick={() => input({ stop: url })}>
+            {hasEnded ? 'Dismiss' : 'Stop'}
           </button>
-        </p>
+          <Failure error={problem?.trim()} />
+        </div>
       ))}
     </>
   );

@@ -1,8 +1,10 @@
 // Small status components that all pages share. None conveys its meaning by colour alone.
 import { useState } from 'preact/hooks';
+import { humanDuration } from '../../../../core/api/meta/duration.ts';
+import { HIGH_PERCENT } from '../../high-usage.ts';
 import type { ClaimView, TruncatedList, StatusTone } from '../../protocol.ts';
 import { runAfterDelay, currentTimeSignal } from '../browser/browser-clock.ts';
-import { bytesText, durationText } from '../words.ts';
+import { bytesText } from '../words.ts';
 
 export function StatusBadge({ tone, children }: { tone: StatusTone; children: string }) {
   return <span class={`state ${tone}`}>{children}</span>;
@@ -18,23 +20,22 @@ export function MessageText({ text }: { text: string }) {
 }
 
 export function Age({ sinceMs }: { sinceMs: number }) {
-  return <>{durationText(currentTimeSignal.value - sinceMs)}</>;
+  return <>{humanDuration(Math.max(currentTimeSignal.value - sinceMs, 0))}</>;
 }
 
-export function TruncatedListNote({ list }: { list: TruncatedList<unknown> | undefined }) {
+export function TruncatedListNote(props: {
+  list: TruncatedList<unknown> | undefined;
+  rest?: string;
+}) {
+  const { list, rest = 'search to find the others' } = props;
   const { rows = [], total = 0 } = list ?? {};
   return (
     <small>
       {' '}
-      {total > rows.length
-        ? `the first ${rows.length} of ${total}; search to find the others`
-        : `${total} in total`}
+      {total > rows.length ? `the first ${rows.length} of ${total}; ${rest}` : `${total} in total`}
     </small>
   );
 }
-
-/** The usage above which a volume is highlighted. */
-export const HIGH_PERCENT = 85;
 
 export function VolumeUsageBar({ claim }: { claim: ClaimView }) {
   const { usedBytes, capacityBytes, growsToBytes, full, fullInMs, phase, sharedFreeBytes } = claim;
@@ -58,7 +59,7 @@ export function VolumeUsageBar({ claim }: { claim: ClaimView }) {
         <span class="soft">waiting to expand to {bytesText(growsToBytes)}</span>
       )}
       {fullInMs !== undefined && (
-        <span class="soft">full in {durationText(fullInMs)} at this rate</span>
+        <span class="soft">full in {humanDuration(fullInMs)} at this rate</span>
       )}
     </span>
   );

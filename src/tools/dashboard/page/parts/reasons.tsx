@@ -1,7 +1,8 @@
 // Shows a wait reason with its message, duration, remedy and command.
+import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import type { Advice, Ref, WaitView } from '../../protocol.ts';
 import { currentTimeSignal } from '../browser/browser-clock.ts';
-import { durationText, capitalize } from '../words.ts';
+import { capitalize } from '../words.ts';
 import { ActionButton } from './action-dialog.tsx';
 import { CommandLine, MessageText } from './marks.tsx';
 
@@ -13,9 +14,9 @@ export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
   const { who, message, sinceMs, opensAtMs, byItself, waitsFor, advice } = wait;
   const nowMs = currentTimeSignal.value;
   const when = [
-    sinceMs !== undefined && `For ${durationText(nowMs - sinceMs)}.`,
+    sinceMs !== undefined && `For ${humanDuration(Math.max(nowMs - sinceMs, 0))}.`,
     opensAtMs !== undefined && opensAtMs > nowMs
-      ? `It ${byItself ? 'continues' : 'is retried'} in ${durationText(opensAtMs - nowMs)}.`
+      ? `It ${byItself ? 'continues' : 'is retried'} in ${humanDuration(opensAtMs - nowMs)}.`
       : byItself && waitsFor === undefined && 'It continues automatically.',
   ].filter(Boolean);
   return (

@@ -1,13 +1,15 @@
 // A manifest editor with a live forecast of its effect and a button that applies it.
 import { useEffect, useState } from 'preact/hooks';
-import type { DashboardAction, PlannedObject, StepView, StatusTone } from '../../protocol.ts';
+import { humanDuration } from '../../../../core/api/meta/duration.ts';
+import type { DashboardAction } from '../../action-protocol.ts';
+import type { PlannedObject, StepView, StatusTone } from '../../protocol.ts';
 import { runAfterDelay } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { lazyComponent } from '../parts/lazy-component.tsx';
-import { Failure, StatusBadge } from '../parts/marks.tsx';
+import { Failure, MessageText, StatusBadge } from '../parts/marks.tsx';
 import { Steps } from '../parts/reasons.tsx';
-import { durationText, capitalize } from '../words.ts';
+import { capitalize } from '../words.ts';
 import { PlannedBars } from './planned-bars.tsx';
 
 const Editor = lazyComponent(async () => (await import('./editor.tsx')).Editor);
@@ -19,37 +21,39 @@ interface Props {
   readonly initial: string;
   /** Undefined: there is nothing to check. */
   readonly actionOf: (text: string) => DashboardAction | undefined;
+  readonly onChange: (text: string) => void;
   readonly hint: string;
   readonly verb: string;
   readonly onDone: (planned: readonly PlannedObject[]) => void;
 }
 
-export function ManifestEditor({ initial, actionOf, hint, verb, onDone }: Props) {
+export function ManifestEditor({ initial, actionOf, onChange, hint, verb, onDone }: Props) {
   const [text, setText] = useState(initial);
   const [settled, setSettled] = useState(initial);
   useEffect(() => runAfterDelay(CHECK_AFTER_MS, () => setSettled(text)), [text]);
   const action = actionOf(settled);
-  const { data: planned = [], error, isStale } = useTopic('check', action);
+  const { data, error, isStale } = useTopic('check', action);
+  const planned = data?.objects ?? [];
   const changes = planned.map(({ change }) => change);
   const isChecked = action && !isStale && text === settled && !changes.includes('refused');
-  const losesData = planned.some(({ losses }) => losses.length > 0);
+  const edit = (edited: string) => {
+    setText(edited);
+    onChange(edited);
+  };
   return (
     <div class="two even">
-      <Editor initial={initial} onChange={setText} />
+      <Editor initial={initial} onChange={edit} />
       <section class="stack" aria-label="What would happen" aria-live="polite">
         {!action && <p class="card soft">{hint}</p>}
-        <Failure error={error} />
+        <Failure error={error ?? data?.failure} />
         {planned.map((object, at) => (
           <Planned key={at} planned={object} />
         ))}
         {isChecked && changes.some((change) => change !== 'none') && (
           <p>
             <ActionButton
-              action={
-                losesData && action.type === 'apply' ? { ...action, other: 'loses data' } : action
-              }
+              action={action}
               verb={verb}
-              {...(losesData && { confirm: 'lose data' })}
               title={`${verb} the changes`}
               onDone={() => onDone(planned)}
               isMain
@@ -70,7 +74,8 @@ const CHANGES: Readonly<Record<PlannedObject['change'], readonly [StatusTone, st
 };
 
 function Planned({ planned }: { planned: PlannedObject }) {
-  const { object, namespace, change, fields, steps, refusal, notes, losses, advice } = planned;
+  const { object, namespace, change, fields, steps, refusal, notes, losses, warnings, advice } =
+    planned;
   const [tone, words] = CHANGES[change];
   return (
     <article class="card stack">
@@ -80,6 +85,12 @@ function Planned({ planned }: { planned: PlannedObject }) {
         </h2>
         <StatusBadge tone={tone}>{words}</StatusBadge>
       </div>
+      {refusal !== undefined && <p class="failure">{refusal}</p>}
+      {losses.map((loss) => (
+        <p key={loss} class="failure">
+          {loss}
+        </p>
+      ))}
       {fields.map(({ field, from, to, isImmutable }) => (
         <div key={field} class="diff">
           <div>
@@ -89,15 +100,15 @@ function Planned({ planned }: { planned: PlannedObject }) {
           <div class="added">+ {to}</div>
         </div>
       ))}
-      {refusal !== undefined && <p class="failure">{refusal}</p>}
-      {losses.map((loss) => (
-        <p key={loss} class="failure">
-          {loss}
-        </p>
-      ))}
       <Steps advice={advice} />
       {steps.length > 0 && <Order steps={steps} />}
       {notes.length > 0 && <p>{notes.map((note) => `${capitalize(note)}.`).join(' ')}</p>}
+      {warnings.map((warning) => (
+        <div key={warning.message} class="warning">
+          <MessageText text={capitalize(warning.message)} />
+          <Steps advice={warning.advice} />
+        </div>
+      ))}
     </article>
   );
 }
@@ -110,7 +121,7 @@ function Order({ steps: all }: { steps: readonly StepView[] }) {
   const time = ({ does, takesMs }: StepView) =>
     takesMs === undefined || takesMs < 1000
       ? ''
-      : `${does === 'restart' ? ', down for' : ' in'} ${durationText(takesMs)}`;
+      : `${does === 'restart' ? ', down for' : ' in'} ${humanDuration(takesMs)}`;
   return (
     <>
       <div class="film">

@@ -4,6 +4,7 @@ import type { PlannedObject } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { navigate, currentRoute } from '../navigation.ts';
 import { Failure } from '../parts/marks.tsx';
+import { drafts, keepDraft } from './drafts.ts';
 import { ManifestEditor } from './manifest-editor.tsx';
 
 /** Enough for several objects of the API server's maximum size. */
@@ -14,23 +15,24 @@ export function PlanPage() {
   const [, kind = '', namespace = '', name] = currentRoute.value;
   const source = name === undefined ? undefined : { kind, namespace, name, asManifest: true };
   const own = useTopic('yaml', source);
-  const [dropped, setDropped] = useState<{ text?: string; error?: string; round: number }>({
-    round: 0,
-  });
-  const take = async (files: FileList | null | undefined) => {
-    if (!files?.length) return;
+  const place = currentRoute.value.join('/');
+  const [dropped, setDropped] = useState<{ error?: string; round: number }>({ round: 0 });
+  const before = source ? own.data : '';
+  const take = async (files: readonly File[]) => {
+    if (files.length === 0) return;
     try {
-      const texts = await Promise.all([...files].map(readManifestFile));
-      setDropped({ text: texts.join('\n---\n'), round: dropped.round + 1 });
+      const texts = await Promise.all(files.map(readManifestFile));
+      keepDraft(place, { text: texts.join('\n---\n'), before: before ?? '' });
+      setDropped(({ round }) => ({ round: round + 1 }));
     } catch (error) {
       setDropped({ ...dropped, error: (error as Error).message });
     }
   };
   const onDrop = (event: DragEvent) => {
     if (event.dataTransfer?.files.length) event.preventDefault();
-    void take(event.dataTransfer?.files);
+    void take([...(event.dataTransfer?.files ?? [])]);
   };
-  const initial = dropped.text ?? (source ? own.data : '');
+  const initial = drafts.get(place)?.text ?? before;
   return (
     <div class="stack wide-gaps" onDragOver={(event) => event.preventDefault()} onDrop={onDrop}>
       <div class="heading">
@@ -43,7 +45,11 @@ export function PlanPage() {
             type="file"
             class="unseen"
             multiple
-            onChange={({ currentTarget }) => void take(currentTarget.files)}
+            onChange={({ currentTarget }) => {
+              void take([...(currentTarget.files ?? [])]);
+              // Otherwise, the browser reports no change when the same file is opened again.
+              currentTarget.value = '';
+            }}
           />
         </label>
       </div>
@@ -57,7 +63,11 @@ export function PlanPage() {
           }
           hint="Drop or paste manifests here to see the rollout steps, the downtime of each pod and what is retained."
           verb="Apply"
-          onDone={showResult}
+          onChange={(text) => keepDraft(place, { text, before: before ?? '' })}
+          onDone={(planned) => {
+            drafts.delete(place);
+            showResult(planned);
+          }}
         />
       )}
     </div>

@@ -1,7 +1,8 @@
 // The logs of all members in one stream, by time, each member in its colour.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { LogBatch, LogLine, Ref } from '../../protocol.ts';
+import type { LogBatch, LogLine, LogQuery, Ref } from '../../protocol.ts';
 import { subscribeToTopic } from '../connection.ts';
+import { changeDetails, currentDetails } from '../navigation.ts';
 import { clockText } from '../words.ts';
 
 const KEPT_MAX = 20_000;
@@ -13,36 +14,63 @@ const COLOURS = 8;
 type Line = LogLine & { readonly id: number };
 let lastId = 0;
 
-function useLogs(target: Ref, previous: boolean) {
-  const [logs, setLogs] = useState({ lines: [] as Line[], notes: [] as readonly string[] });
+const NO_LOGS = { lines: [] as Line[], notes: [], pods: [], containers: [] };
+
+function useLogs(query: LogQuery) {
+  const [logs, setLogs] = useState<Omit<LogBatch, 'isFirst' | 'lines'> & { lines: Line[] }>(
+    NO_LOGS,
+  );
   useEffect(() => {
-    const take = ({ isFirst, lines, notes }: LogBatch) =>
+    setLogs((last) => ({ ...last, lines: [], notes: [] }));
+    const take = ({ isFirst, lines, ...about }: LogBatch) =>
       setLogs((last) => ({
+        ...about,
         lines: [...(isFirst ? [] : last.lines), ...lines.map((line) => ({ ...line, id: ++lastId }))]
           .sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0))
           .slice(-KEPT_MAX),
-        notes,
       }));
     const end = (error?: string) => setLogs((last) => ({ ...last, notes: error ? [error] : [] }));
-    const topic = subscribeToTopic('logs', { ...target, previous }, { data: take, end });
+    const topic = subscribeToTopic('logs', query, { data: take, end });
     return () => topic.close();
-  }, [previous]);
+  }, [JSON.stringify(query)]);
   return logs;
 }
 
+function Choice(props: { of: 'pod' | 'container'; names: readonly string[] }) {
+  const { of, names } = props;
+  const chosen = currentDetails.value[of] ?? '';
+  return (
+    <select
+      aria-label={`Logs of ${of}`}
+      value={chosen}
+      onChange={({ currentTarget }) => changeDetails({ [of]: currentTarget.value })}
+    >
+      {[...new Set(['', ...names, chosen])].map((name) => (
+        <option key={name} value={name}>
+          {name || `All ${of}s`}
+        </option>
+      ))}
+    </select>
+  );
+}
+
 export function Logs({ target, isShort = false }: { target: Ref; isShort?: boolean }) {
-  const [previous, setPrevious] = useState(false);
+  const details = isShort ? {} : currentDetails.value;
+  const { pod = '', container = '' } = details;
+  const previous = details.previous !== undefined;
   const [text, setText] = useState('');
-  const { lines, notes } = useLogs(target, previous);
+  const { lines, notes, pods, containers } = useLogs({ ...target, previous, pod, container });
   const wanted = text.toLowerCase();
   const found = lines.filter((line) => `${line.pod} ${line.text}`.toLowerCase().includes(wanted));
-  const nothing = previous ? 'No container has restarted.' : 'There are no log lines yet.';
+  const nothing = previous ? '' : 'There are no log lines yet.';
   return (
     <section class="card stack">
       <div class="heading">
-        <h2>Logs of all pods</h2>
+        <h2>Logs of {pod || 'all pods'}</h2>
         {!isShort && (
           <span class="tools">
+            <Choice of="pod" names={pods} />
+            <Choice of="container" names={containers} />
             <input
               type="search"
               aria-label="Search the logs"
@@ -52,7 +80,10 @@ export function Logs({ target, isShort = false }: { target: Ref; isShort?: boole
             <label>
               <input
                 type="checkbox"
-                onChange={({ currentTarget }) => setPrevious(currentTarget.checked)}
+                checked={previous}
+                onChange={({ currentTarget }) =>
+                  changeDetails({ previous: currentTarget.checked ? 'true' : '' })
+                }
               />{' '}
               Previous containers
             </label>

@@ -1,6 +1,6 @@
 // The panel of the selected member: its wait reasons, and the actions for it and its volumes.
 import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
-import { linkTo, refOf, routeOf } from '../navigation.ts';
+import { linkTo, refOf, routeOf, withDetails } from '../navigation.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
 import { ForwardButton } from '../parts/forwards.tsx';
@@ -60,11 +60,14 @@ export function MemberPanel({ view, member }: { view: WorkloadView; member: Memb
 }
 
 function PodButtons({ view, member }: { view: WorkloadView; member: MemberView }) {
-  const { name, claims, ports } = member;
+  const { name, claims, ports, containers } = member;
   const target = { kind: 'Pod', namespace: view.namespace, name };
   return (
     <>
-      <a class="button" href={linkTo(...routeOf(view), 'shell')}>
+      <a
+        class="button"
+        href={withDetails(linkTo(...routeOf(view), 'shell'), { shell: `${name}/${containers[0]}` })}
+      >
         Open a shell
       </a>
       <ForwardButton target={target} port={ports[0]} />

@@ -1,20 +1,14 @@
 // The difference between two revisions of a set, and a rollback to one of them.
-import { structuredPatch } from 'diff';
-import { useMemo, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { Ref, RevisionView } from '../../protocol.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
+import { TextDiff } from '../parts/text-diff.tsx';
 
 export function RevisionDiff(props: { target: Ref; revisions: readonly RevisionView[] }) {
   const { target, revisions } = props;
   const [names, setNames] = useState<{ from?: string; to?: string }>({});
   const from = revisions.find(({ name }) => name === names.from) ?? revisions.at(-2);
   const to = revisions.find(({ name }) => name === names.to) ?? revisions.at(-1);
-  const lines = useMemo(() => {
-    const { hunks } = structuredPatch('', '', from?.yaml ?? '', to?.yaml ?? '', '', '', {
-      context: 2,
-    });
-    return hunks.flatMap((hunk, at) => (at === 0 ? hunk.lines : [' …', ...hunk.lines]));
-  }, [from?.yaml, to?.yaml]);
   const choice = (side: 'from' | 'to', chosen: RevisionView | undefined) => (
     <select
       aria-label={`Compare ${side}`}
@@ -36,14 +30,7 @@ export function RevisionDiff(props: { target: Ref; revisions: readonly RevisionV
           {choice('from', from)} → {choice('to', to)}
         </span>
       </div>
-      <pre class="diff" tabIndex={0}>
-        {lines.length === 0 && 'Both revisions have the same pod template.'}
-        {lines.map((line, at) => (
-          <div key={at} class={{ '+': 'added', '-': 'removed' }[line.charAt(0)]}>
-            {line}
-          </div>
-        ))}
-      </pre>
+      <TextDiff from={from?.yaml ?? ''} to={to?.yaml ?? ''} />
       {from && !from.isNew && (
         <p>
           <ActionButton

@@ -1,7 +1,8 @@
 // The action buttons of a workload.
 import type { WorkloadView } from '../../protocol.ts';
+import { backupLocation, chooseBackupLocation } from '../backups/backup-location.ts';
 import { currentTimeSignal } from '../browser/browser-clock.ts';
-import { linkTo, refOf, routeOf } from '../navigation.ts';
+import { linkTo, refOf, routeOf, withDetails } from '../navigation.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 
 export function SetButtons({ view }: { view: WorkloadView }) {
@@ -30,19 +31,21 @@ export function SetButtons({ view }: { view: WorkloadView }) {
       />
       {isSet && (
         <ActionButton
-          action={{ type: 'backup', target, value: 'backups/' }}
+          action={{ type: 'backup', target, value: backupLocation.value }}
+          onDone={({ value = '' }) => chooseBackupLocation(value)}
           title={`Back up ${name}`}
           verb="Back up"
           fields={{ value: 'Destination (a file, a directory or s3://bucket/prefix)' }}
         />
       )}
       {isSet && (
-        <ActionButton
-          action={{ type: 'restore', target, value: 'backups/', other: `${name}-copy` }}
-          title={`Restore a backup as a copy of ${name}`}
-          verb="Restore as a copy"
-          fields={{ value: 'From', other: 'Name of the copy' }}
-        />
+        <a
+          class="button"
+          href={withDetails(linkTo(...routeOf(view), 'backups'))}
+          onClick={() => document.querySelector('.tabs')?.scrollIntoView()}
+        >
+          Restore
+        </a>
       )}
       <a class="button" href={linkTo('plan', ...routeOf(view))}>
         Plan a change

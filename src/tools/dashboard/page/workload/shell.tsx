@@ -4,24 +4,29 @@ import { Terminal } from '@xterm/xterm';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Ref, WorkloadView } from '../../protocol.ts';
 import { subscribeToTopic, useTopic } from '../connection.ts';
+import { changeDetails, currentDetails } from '../navigation.ts';
 import { Failure } from '../parts/marks.tsx';
 import { colour } from '../theme.ts';
 
-export function Shell({ view, first }: { view: WorkloadView; first: string | undefined }) {
+/** The container is fixed in the address, so that only the user's own choice changes it. */
+export function Shell({ view, isShown }: { view: WorkloadView; isShown: boolean }) {
   const choices = view.members.flatMap(({ name, containers }) =>
     containers.map((container) => `${name}/${container}`),
   );
-  const initial = choices.find((choice) => choice.startsWith(`${first}/`)) ?? choices[0] ?? '';
-  const [chosen, setChosen] = useState(initial);
+  const { shell, pod } = currentDetails.value;
+  const last = useRef('');
+  const initial = choices.find((choice) => pod === undefined || choice.startsWith(`${pod}/`));
+  const chosen = (isShown && shell) || last.current || initial || '';
+  last.current = chosen;
+  useLayoutEffect(() => {
+    if (isShown && chosen !== (shell ?? '')) changeDetails({ shell: chosen });
+  });
   const [round, setRound] = useState(0);
-  // A layout effect is used, because an ordinary effect runs later and could undo what the user has
-  // chosen in the meantime.
-  useLayoutEffect(() => setChosen(initial), [first]);
   const [name = '', container = ''] = chosen.split('/');
   const target = { kind: 'Pod', namespace: view.namespace, name };
   const { data: refusal, isStale } = useTopic('refusal', { type: 'shell', target });
   return (
-    <section class="card stack">
+    <section class="card stack" hidden={!isShown}>
       <div class="heading">
         <h2>
           Shell <span class="soft">press F2 to leave it</span>
@@ -31,7 +36,7 @@ export function Shell({ view, first }: { view: WorkloadView; first: string | und
             id="container"
             aria-label="Container"
             value={chosen}
-            onChange={({ currentTarget }) => setChosen(currentTarget.value)}
+            onChange={({ currentTarget }) => changeDetails({ shell: currentTarget.value })}
           >
             {[...new Set([...choices, chosen])].map((choice) => (
               <option key={choice}>{choice}</option>
@@ -41,7 +46,11 @@ export function Shell({ view, first }: { view: WorkloadView; first: string | und
         </span>
       </div>
       <Failure
-        error={chosen === '' ? 'There is no pod to open a shell in.' : (refusal ?? undefined)}
+        error={
+          chosen === ''
+            ? `There is no pod ${pod ?? ''} to open a shell in.`
+            : (refusal ?? undefined)
+        }
       />
       {chosen !== '' && refusal === null && !isStale && (
         <Screen key={`${chosen} ${round}`} target={{ ...target, container }} />
@@ -94,6 +103,7 @@ function attach(
     return key !== 'F2';
   });
   const sizes = new ResizeObserver(() => {
+    if (screen.clientWidth === 0) return;
     fit.fit();
     shell.input({ columns: terminal.cols, rows: terminal.rows });
   });

@@ -1,8 +1,19 @@
 // The page of one set: a sentence on what is wrong, its replica cards, and the details below them.
-import { useState } from 'preact/hooks';
-import type { MemberView, Ref, WorkloadView } from '../../protocol.ts';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { Ref, WorkloadView } from '../../protocol.ts';
+import { Backups } from '../backups/backups-page.tsx';
 import { useTopic } from '../connection.ts';
-import { linkTo, refOf, routeOf } from '../navigation.ts';
+import {
+  changeDetails,
+  chosenNamespace,
+  currentDetails,
+  followNamespace,
+  linkTo,
+  refOf,
+  routeOf,
+  withDetails,
+} from '../navigation.ts';
+import { isSet } from '../overview/rows.ts';
 import { lazyComponent } from '../parts/lazy-component.tsx';
 import { Failure } from '../parts/marks.tsx';
 import { Reason } from '../parts/reasons.tsx';
@@ -19,17 +30,17 @@ const Figures = lazyComponent(async () => (await import('./usage-charts.tsx')).U
 
 export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undefined }) {
   const [from, setFrom] = useState<number>();
-  const [chosen, setChosen] = useState<string>();
-  const { data: view, error } = useTopic(
-    'workload',
-    from === undefined ? target : { ...target, from },
-  );
+  const chosen = currentDetails.value.pod;
+  const [first] = useState(chosen);
+  const page = from === undefined ? first && { member: first } : { from };
+  const { data: view, error } = useTopic('workload', { ...target, ...page });
+  useLayoutEffect(() => followNamespace(target.namespace), [chosenNamespace.value]);
   const member = view?.members.find(({ name }) => name === chosen);
   const choose = (name: string) => {
     // Pins the current page of members, which would otherwise follow the problem to a member on
     // another page.
     setFrom(view?.page.from);
-    setChosen(name === chosen ? undefined : name);
+    changeDetails({ pod: name === chosen ? '' : name, container: '' });
   };
   return (
     <>
@@ -50,13 +61,16 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
           <a href={linkTo('volumes')}>Volumes</a>.
         </p>
       )}
+      {view === null && isSet(target) && (
+        <Backups namespace={target.namespace} set={target} isGone />
+      )}
       {view && (
         <>
           <Verdict view={view} />
           <ReplicaCards members={view.members} chosen={chosen} onChoose={choose} />
           <Pager page={view.page} onTurn={setFrom} />
           {member && <MemberPanel view={view} member={member} />}
-          <Tabs view={view} tab={tab} member={member} />
+          <Tabs view={view} tab={tab} />
         </>
       )}
     </>
@@ -116,7 +130,7 @@ function Pager({ page, onTurn }: { page: WorkloadView['page']; onTurn: (from: nu
   );
 }
 
-const TABS = ['Rollout', 'Logs', 'Shell', 'Events', 'Metrics', 'YAML'];
+const TABS = ['Rollout', 'Logs', 'Shell', 'Events', 'Metrics', 'YAML', 'Backups'];
 
 /** Scrolls the tabs into view, because below many replica cards a tab would open out of sight. */
 function bringUp(tabs: HTMLElement): void {
@@ -125,15 +139,14 @@ function bringUp(tabs: HTMLElement): void {
   }
 }
 
-function Tabs(props: {
-  view: WorkloadView;
-  tab: string | undefined;
-  member: MemberView | undefined;
-}) {
-  const { view, member } = props;
+function Tabs(props: { view: WorkloadView; tab: string | undefined }) {
+  const { view } = props;
   const target = refOf(view);
-  const tabs = view.isSet ? TABS : TABS.slice(1);
+  const tabs = view.isSet ? TABS : TABS.slice(1, -1);
   const tab = tabs.find((name) => name.toLowerCase() === props.tab) ?? tabs[0];
+  // A shell keeps running while another tab is shown.
+  const hasShell = useRef(false);
+  hasShell.current ||= tab === 'Shell';
   return (
     <>
       <nav
@@ -144,7 +157,7 @@ function Tabs(props: {
         {tabs.map((name) => (
           <a
             key={name}
-            href={linkTo(...routeOf(view), name.toLowerCase())}
+            href={withDetails(linkTo(...routeOf(view), name.toLowerCase()))}
             aria-current={name === tab ? 'page' : undefined}
           >
             {name}
@@ -160,11 +173,12 @@ function Tabs(props: {
           </div>
         )}
         {tab === 'Logs' && <Logs target={target} />}
-        {tab === 'Shell' && <Shell view={view} first={member?.name} />}
+        {hasShell.current && <Shell key="shell" view={view} isShown={tab === 'Shell'} />}
         {tab === 'Events' && <RecentEvents target={target} count={Infinity} />}
         {tab === 'Events' && <Events target={target} />}
         {tab === 'Metrics' && <Figures target={target} />}
         {tab === 'YAML' && <YamlTab view={view} />}
+        {tab === 'Backups' && <Backups namespace={view.namespace} set={target} />}
       </div>
     </>
   );

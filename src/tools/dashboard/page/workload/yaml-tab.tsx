@@ -4,6 +4,7 @@ import type { Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { refOf } from '../navigation.ts';
 import { Failure } from '../parts/marks.tsx';
+import { drafts, keepDraft } from '../plan/drafts.ts';
 import { ManifestEditor } from '../plan/manifest-editor.tsx';
 
 export function YamlTab({ view }: { view: WorkloadView }) {
@@ -16,7 +17,11 @@ export function YamlTab({ view }: { view: WorkloadView }) {
   const [chosen, setChosen] = useState(own);
   const [round, setRound] = useState(0);
   const [kind = '', name = ''] = chosen.split('/');
-  const again = () => setRound(round + 1);
+  const place = `${namespace}/${chosen}`;
+  const again = () => {
+    drafts.delete(place);
+    setRound(round + 1);
+  };
   return (
     <>
       <span class="tools">
@@ -31,17 +36,25 @@ export function YamlTab({ view }: { view: WorkloadView }) {
         </select>
         <button onClick={again}>Reload</button>
       </span>
-      <Edit key={`${chosen} ${round}`} target={refOf({ kind, namespace, name })} onSaved={again} />
+      <Edit
+        key={`${chosen} ${round}`}
+        target={refOf({ kind, namespace, name })}
+        place={place}
+        onSaved={again}
+      />
     </>
   );
 }
 
-function Edit({ target, onSaved }: { target: Ref; onSaved: () => void }) {
-  const { data: before, error } = useTopic('yaml', { ...target, asManifest: false });
+function Edit({ target, place, onSaved }: { target: Ref; place: string; onSaved: () => void }) {
+  const [draft] = useState(drafts.get(place));
+  const { data, error } = useTopic('yaml', { ...target, asManifest: false });
+  const before = draft?.before ?? data;
   if (before === undefined) return <Failure error={error} />;
   return (
     <ManifestEditor
-      initial={before}
+      initial={draft?.text ?? before}
+      onChange={(text) => keepDraft(place, { text, before })}
       actionOf={(value) =>
         value === before ? undefined : { type: 'edit', target, value, other: before }
       }

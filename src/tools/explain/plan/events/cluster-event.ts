@@ -9,7 +9,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { owningWorkloadKeyOf } from '../pods/owned-pods.ts';
+import { owningWorkloadKeyOf } from '../pods/owning-workload.ts';
 
 export interface ClusterEvent {
   /** `Pod/web-1`. */

@@ -117,3 +117,24 @@ test('watch treats a problem as the same one when only the affected pods change'
   ]);
   expect([...waits('b', 'c').keys()]).toEqual([...waits('a').keys()]);
 });
+
+test.each([0, 137])(
+  'a container that ends with %i when its node stops has not crashed',
+  (exitCode) => {
+    const terminated = { exitCode, startedAt: secondsAgo(60), finishedAt: secondsAgo(20) };
+    const back = podNamed('a', { status: { restartCount: 1, lastState: { terminated } } });
+    const withSandboxOf = (seconds: number) => {
+      const sandbox = {
+        type: 'PodReadyToStartContainers',
+        status: 'True',
+        lastTransitionTime: secondsAgo(seconds),
+      };
+      return {
+        ...back,
+        status: { ...back.status, conditions: [...(back.status?.conditions ?? []), sandbox] },
+      };
+    };
+    expect(story([podNamed('a'), withSandboxOf(5)]).join()).not.toContain('crashed');
+    expect(story([podNamed('a'), withSandboxOf(60)]).join()).toContain('crashed');
+  },
+);

@@ -12,6 +12,7 @@ import {
 import { type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isStoppedObject } from '../../../../core/api/ordinal/stopped-objects.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { isReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
@@ -132,8 +133,23 @@ export function newCrashes(before: types.Pod | undefined, pod: types.Pod): types
     const end = lastEndOf(status);
     const known = lastEndOf(statusNamed(before, status.name));
     if (!end || (end.exitCode === 0 && !isToStay(status))) return false;
+    if (endedWithSandbox(pod, end)) return false;
     return !known || end.containerID !== known.containerID || end.finishedAt !== known.finishedAt;
   });
+}
+
+/**
+ * When a node or the embedded cluster stops, it ends the containers together with their sandbox.
+ */
+function endedWithSandbox(pod: types.Pod, end: types.ContainerStateTerminated): boolean {
+  const changed = findCondition(pod.status?.conditions, 'PodReadyToStartContainers');
+  const [changedMs, startMs, endMs] = [
+    changed?.lastTransitionTime,
+    end.startedAt,
+    end.finishedAt,
+  ].map(parseTime);
+  if (changedMs === undefined || startMs === undefined || endMs === undefined) return false;
+  return !isTerminal(pod) && startMs < changedMs && endMs <= changedMs;
 }
 
 function tellClaim(

@@ -5,7 +5,7 @@ import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import { type AnySet, isDividedSet } from '../../../../core/api/ordinal/any-set.ts';
 import { podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
-import { ordinalOf, parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
+import { ordinalOf, parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
 import type { ClusterFacts } from '../facts.ts';

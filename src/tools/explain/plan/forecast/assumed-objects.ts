@@ -1,8 +1,8 @@
 // Fills in the PVCs and the revisions that a set must have, for a user who may not read them.
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { buildClaims } from '../../../../statefulset/controller/plan/claims.ts';
-import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { buildRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 import type { ClusterFacts } from '../facts.ts';

@@ -5,12 +5,9 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import { isStopped, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
+import { parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
+import { nameCollisionsOf, type NameCollision } from '../../../../core/api/ordinal/same-claims.ts';
 import { mountedClaim } from '../../../../statefulset/controller/plan/claims.ts';
-import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
-import {
-  nameCollisionsOf,
-  type NameCollision,
-} from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { notesOnClaimTemplateChange } from '../volumes/claim-edit-notes.ts';
 import { growthObstacle } from './workarounds.ts';

@@ -13,12 +13,12 @@ import {
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
 import { MEMBERS_MAX } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { isSurgeMember, ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { claimsOfOrdinal } from '../../../../statefulset/controller/plan/claim-changes.ts';
-import { isSurgeMember, ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/membership/started-members.ts';
-import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { remoteClaimsOf } from '../../../owners/plan/remote-claims.ts';
 import { fateOfData } from '../../../owners/plan/storage.ts';
@@ -84,7 +84,9 @@ export function forecastClaims(
       ...warnings,
       ...losses,
       ...(spare.length > 0
-        ? [`temporary PVCs that the set removes: ${truncatedListText(spare)}`]
+        ? [
+            `PVCs that the set removes, and that are temporary or have no volume yet: ${truncatedListText(spare)}`,
+          ]
         : []),
       ...(keptClaims.length > 0
         ? [`The PVCs of the removed pods are retained, with their data${named}.`]

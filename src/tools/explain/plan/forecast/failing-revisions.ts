@@ -1,10 +1,10 @@
 // A revision that has failed is assumed to fail again in the next pod that gets it.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { cannotRun } from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { cannotRun } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
-import { recordedFailure } from '../../../../statefulset/controller/plan/rollout/revision-failure.ts';
+import { recordedFailure } from '../../../../core/workload/plan/revision-data.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { makeReason, type Reason } from '../reason.ts';
 

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
 import type { Pod, StatefulSet, StatefulSetSpec } from '../../../../core/api/generated/types.ts';
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
+import { withoutTemplate } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnyRollingUpdate } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { volumesWithClaims } from '../../../../statefulset/controller/plan/claims.ts';
@@ -296,7 +297,10 @@ it('the forecast notes if pods would restart only because their labels or annota
 });
 
 describe('of an OrdinalSet', () => {
-  const ordinal = (set: StatefulSet) => ({ ...set, kind: 'OrdinalSet' });
+  const ordinal = (set: StatefulSet) => {
+    const accepted = { generation: 1, revision: 'web-new', spec: withoutTemplate(set.spec) };
+    return { ...set, kind: 'OrdinalSet', status: set.status && { ...set.status, accepted } };
+  };
   const withSize = (set: StatefulSet, storage: string) => ({
     volumeClaimTemplates: (set.spec?.volumeClaimTemplates ?? []).map((template) => ({
       ...template,

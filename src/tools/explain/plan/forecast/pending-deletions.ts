@@ -1,8 +1,8 @@
 // Finds the PVCs that a set is about to delete without a further change, for `ordinal why`.
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { holdsData } from './claim-forecast.ts';
 import { simulateRollout } from './simulate-rollout.ts';

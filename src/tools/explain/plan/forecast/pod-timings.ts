@@ -1,11 +1,17 @@
 // How long the pods of a set take to start and to stop, from how long they have taken so far.
-import type { Pod } from '../../../../core/api/generated/types.ts';
+import type { Event, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { readySinceMs } from '../../../../core/workload/plan/pod-state.ts';
-import { eventTime, type ClusterFacts } from '../facts.ts';
+import { eventTime, findNamed, type ClusterFacts } from '../facts.ts';
+
+/** What a stop may take beyond its grace period, until the next pod is created. */
+const RECREATION_MS = 5000;
+/** Events are kept for an hour, so all of them are known for a revision that is younger. */
+const KNOWN_EVENTS_MS = 55 * 60_000;
 
 export interface PodTimings {
   /** Undefined if no pod was ever ready. */
@@ -29,7 +35,9 @@ export function timingsOf(
     const readyMs = readySinceMs(pod);
     return createdMs === undefined || readyMs === undefined ? [] : [readyMs - createdMs];
   });
-  const stops = pods.flatMap((pod) => stopBefore(pod, facts) ?? []);
+  const stops = pods
+    .flatMap((pod) => stopBefore(pod, facts) ?? [])
+    .filter((ms) => ms <= secondsToMs(graceSeconds) + RECREATION_MS);
   return {
     startMs: median(starts),
     stopMs: median(stops) ?? secondsToMs(graceSeconds),
@@ -50,20 +58,42 @@ const isSinceItsStart =
     return !hasRestarted && (backMs ?? 0) <= (parseTime(metadata.creationTimestamp) ?? 0);
   };
 
-/** The time from the `Killing` event of the pod's predecessor to the pod's creation. */
-function stopBefore(pod: Pod, { events = [] }: ClusterFacts): number | undefined {
-  const createdMs = parseTime(pod.metadata.creationTimestamp);
-  const killed = events
-    .filter(({ reason, involvedObject: { kind, name, uid } }) => {
-      return (
-        reason === 'Killing' && kind === 'Pod' && name === nameOf(pod) && uid !== pod.metadata.uid
-      );
-    })
-    .map((event) => parseTime(eventTime(event)))
-    .filter((ms) => ms !== undefined && createdMs !== undefined && ms <= createdMs);
-  const lastMs = killed.reduce<number>((last, ms) => Math.max(last, ms ?? 0), 0);
-  return createdMs === undefined || lastMs === 0 ? undefined : createdMs - lastMs;
+/**
+ * The time from the `Killing` event of the pod's predecessor to the pod's creation. Undefined if
+ * the member may have been scaled away in between.
+ */
+function stopBefore(pod: Pod, facts: ClusterFacts): number | undefined {
+  const { events = [] } = facts;
+  const createdMs = parseTime(pod.metadata.creationTimestamp) ?? 0;
+  const ofPredecessors = events.filter(
+    ({ involvedObject: { kind, name, uid } }) =>
+      kind === 'Pod' && name === nameOf(pod) && uid !== pod.metadata.uid,
+  );
+  const killedMs = lastTimeOf(
+    ofPredecessors.filter((event) => event.reason === 'Killing' && timeOf(event) <= createdMs),
+  );
+  if (killedMs === 0) return undefined;
+  const isBySet = events.some(
+    (event) =>
+      event.reason === 'SuccessfulDelete' &&
+      event.message?.split(' ').includes(nameOf(pod)) === true &&
+      timeOf(event) >= killedMs - RECREATION_MS,
+  );
+  if (!isBySet) return createdMs - killedMs;
+  // A set deletes a pod for an update or for a scale-down. It was an update only if the pod's
+  // revision appeared while the predecessor ran.
+  const revision = findNamed(facts.revisions, revisionOf(pod));
+  const revisedMs = parseTime(revision?.metadata.creationTimestamp) ?? 0;
+  const bornMs = lastTimeOf(ofPredecessors.filter(({ reason }) => reason === 'Scheduled'));
+  const isUpdate =
+    bornMs < revisedMs && revisedMs <= killedMs && facts.nowMs - revisedMs < KNOWN_EVENTS_MS;
+  return isUpdate ? createdMs - killedMs : undefined;
 }
+
+const timeOf = (event: Event) => parseTime(eventTime(event)) ?? 0;
+
+const lastTimeOf = (events: readonly Event[]) =>
+  events.reduce((last, event) => Math.max(last, timeOf(event)), 0);
 
 /** The lower median, because unusually long times have other causes. */
 function median(values: readonly number[]): number | undefined {

@@ -6,10 +6,15 @@ import type {
   PodDisruptionBudget,
 } from '../../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
-import { nameOf, controllerOf, isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isLeaving } from '../../../../core/api/ordinal/hook-marks.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { isSurgeMember, ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
+import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { withoutDroppedOwners } from '../../../../statefulset/controller/plan/acceptance/retained-claims.ts';
 import {
@@ -17,17 +22,14 @@ import {
   withAcceptance,
 } from '../../../../statefulset/controller/plan/acceptance/stalled-set.ts';
 import { podSummariesOf } from '../../../../statefulset/controller/plan/cache/pod-facts.ts';
-import { isSurgeMember, ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { planReleasedClaims } from '../../../../statefulset/controller/plan/leader/removed-members.ts';
+import { leaderRecord } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
 import { leaveFailure } from '../../../../statefulset/controller/plan/membership/leave.ts';
 import { plan } from '../../../../statefulset/controller/plan/plan.ts';
-import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import type {
   Action,
   Plan,
   Snapshot,
   Wait,
-  ClaimChanges,
 } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { finishStatus } from '../../../../statefulset/controller/plan/status.ts';
 import type { Reason } from '../reason.ts';
@@ -132,13 +134,13 @@ class World {
   /** Returns false if the planner has not come to an end. */
   run({ isQuick }: SimulationInput): boolean {
     if (stallOf(this.#set)) this.#retainClaims();
-    this.#releaseClaims();
     const size = desiredOrdinals(this.#set).count + this.#pods.list.length;
     const roundsMax = Math.min(
       ROUNDS_MIN + ROUNDS_PER_POD * size,
       isQuick ? QUICK_WORK_MAX / size : Infinity,
     );
     for (let round = 0; round < roundsMax; round++) {
+      this.#elect();
       const snapshot = this.#snapshot();
       const decided = withAcceptance(snapshot, plan(snapshot));
       this.#waits = decided.waits;
@@ -181,20 +183,22 @@ class World {
   #snapshot(): Snapshot {
     const { current, update } = this.#revisions;
     const isDone = this.#set.status?.currentRevision === nameOf(update);
+    const { list: pods, nowMs } = this.#pods;
+    const leader = leaderRecord(this.#set, pods, { before: this.#set.status?.leader, nowMs });
+    const lostMs = parseTime(leader?.lostTime);
     return {
       ...this.#start,
       set: this.#set,
-      pods: this.#pods.list,
+      pods,
       revisions: { ...this.#revisions, current: isDone ? update : current },
       claim: this.#claims.get,
-      nowMs: this.#pods.nowMs,
+      nowMs,
       budget: this.#budget(),
       // The PDBs' status is dropped, because it describes the real cluster rather than the
       // simulation.
       budgets: this.#start.budgets?.map((budget) => ({ ...budget, status: undefined })),
-      // Leader elections are assumed to finish by themselves.
-      leader: undefined,
-      lostLeader: undefined,
+      leader,
+      lostLeader: leader && lostMs !== undefined ? { ...leader, forMs: nowMs - lostMs } : undefined,
       ...(this.#hasRecovered && { group: [] }),
     };
   }
@@ -227,17 +231,26 @@ class World {
     this.#claims.write({ create: [], update });
   }
 
-  /** OS-321: removed members may wait for a leader, which an empty selector finds in any pod. */
-  #releaseClaims(): void {
-    const { leader, set: stored } = this.#start;
-    const { spec } = this.#set;
-    if (!leader || !spec || this.#hasRecovered) return;
-    const elected = { ...spec, leader: { ...spec.leader, selector: {} } };
-    const set = { ...this.#set, spec: elected, status: stored.status };
-    const pods = this.#pods.list.map((pod) => ({ ...pod, status: READY }));
-    for (const { actions } of planReleasedClaims({ ...this.#snapshot(), set, pods, leader })) {
-      for (const action of actions) this.#act(action);
+  /**
+   * An application that has had a leader elects another as soon as that one is gone. Nobody can
+   * know which, so it is the lowest ready member that stays, which an update reaches last anyway.
+   */
+  #elect(): void {
+    const set = this.#set;
+    const { list } = this.#pods;
+    const selector = this.#start.leader && parsedSelector(set.spec?.leader?.selector);
+    if (!selector || list.some((pod) => isLeaderPod(set, pod))) return;
+    const { indexOf } = desiredOrdinals(set);
+    const [elected] = list
+      .filter((pod) => isUp(pod) && indexOf(ordinalOf(pod)) >= 0 && !isLeaving(set, pod))
+      .toSorted((a, b) => ordinalOf(a) - ordinalOf(b));
+    if (!elected) return;
+    const labels = { ...elected.metadata.labels };
+    for (const { key, operator, values } of selector.requirements) {
+      if (['!', 'notin', '!='].includes(operator)) delete labels[key];
+      else labels[key] = values[0] ?? labels[key] ?? '';
     }
+    this.#pods.put({ ...elected, metadata: { ...elected.metadata, labels } });
   }
 
   /** Applies a plan to the simulation, and returns whether anything changed. */
@@ -259,10 +272,7 @@ class World {
       }
     }
     const { options } = this.#start;
-    const finished = finishStatus(this.#set, status, { updateDeletions, options, extra });
-    // The pods of a stopped set cannot show which member led last (OS-341).
-    const led = this.#start.set.status?.stop && this.#start.set.status.leader?.name;
-    const next = led ? { ...finished, leader: { name: led } } : finished;
+    const next = finishStatus(this.#set, status, { updateDeletions, options, extra });
     // A plan may only change a record, and ask for the next sync at once.
     if (dueAtMs <= this.#pods.nowMs && !jsonEqual(next, this.#set.status)) hasActed = true;
     this.#set = { ...this.#set, status: next };
@@ -329,7 +339,7 @@ class World {
       }
       case 'repair-claims':
       case 'update-claims':
-        return !this.#onlyPostponesDeletion(action.claims) && claims.write(action.claims);
+        return claims.write(action.claims);
       case 'grow-claims':
         return claims.grow(action.claims.update.filter((claim) => this.#canGrow?.(claim) ?? true));
       case 'delete-claim':
@@ -339,19 +349,6 @@ class World {
         claims.migrate(this.#set, action.migration);
         return true;
     }
-  }
-
-  /**
-   * OS-321: a removed member keeps its PVCs while no other one works, but only until a leader does.
-   * The simulation has no leader, so it would keep them for good.
-   */
-  #onlyPostponesDeletion({ podName, update }: ClaimChanges): boolean {
-    const set = this.#set;
-    const pod = this.#pods.list.find((candidate) => nameOf(candidate) === podName);
-    if (!this.#start.leader || !pod || !isTerminating(pod)) return false;
-    const isRemoved = !desiredOrdinals(set).isMember(ordinalOf(pod));
-    const isDisowned = update.every((claim) => controllerOf(claim)?.uid !== uidOf(pod));
-    return isRemoved && isDisowned && retentionPolicy(set).whenScaled === 'Delete';
   }
 
   #available(): number {
@@ -366,5 +363,3 @@ class World {
     return count;
   }
 }
-
-const READY = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };

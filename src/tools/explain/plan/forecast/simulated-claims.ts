@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../../core/api/ordinal/members.ts';
-import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import type {
   ClaimChanges,
   ClaimMigration,

@@ -1,10 +1,10 @@
 // The pods of a simulated rollout, which start and stop as the real ones have so far.
 import type { ContainerStatus, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { HOOK_DONE } from '../../../../core/api/ordinal/hook-marks.ts';
+import { REVISION_LABEL, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { REVISION_LABEL, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { HOOK_DONE } from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import type { HookCall, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import type { SchedulingSimulator } from '../pods/explain-placement.ts';
 import type { Reason } from '../reason.ts';

@@ -1,12 +1,8 @@
 // Finds what the cluster holds after the user has applied a set, with the steps that this needs.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
-import {
-  isAccepted,
-  withoutTemplate,
-  type Stall,
-} from '../../../../core/api/ordinal/accepted-spec.ts';
-import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import type { Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { effectOnSet, type EffectOnSet } from '../../../owners/plan/recreation.ts';
 import type { ClusterFacts } from '../facts.ts';
@@ -64,16 +60,8 @@ function withGeneration(wanted: AnySet, live: AnySet): AnySet {
   return {
     ...wanted,
     metadata,
-    ...(live.status && { status: withAcceptedSpec(live, live.status) }),
+    ...(live.status && { status: live.status }),
   };
-}
-
-/** The controller of version 0.1.0 does not record the spec that it goes by. */
-function withAcceptedSpec(live: AnySet, status: AnySetStatus): AnySetStatus {
-  if (live.kind !== 'OrdinalSet' || status.accepted || !isAccepted(live)) return status;
-  const { generation = 0 } = live.metadata;
-  const revision = status.updateRevision ?? '';
-  return { ...status, accepted: { generation, revision, spec: withoutTemplate(live.spec) } };
 }
 
 function caughtUp(set: AnySet): AnySet {

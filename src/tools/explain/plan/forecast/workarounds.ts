@@ -1,18 +1,14 @@
 // Changes that a StatefulSet rejects, and the commands that make them anyway.
+import { isSmallerSize } from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimName, desiredOrdinals, ordinalState } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, parsePodName, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
-import {
-  ordinalOf,
-  parsePodName,
-  revisionOf,
-} from '../../../../statefulset/controller/plan/identity.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
-import { isSmallerSize } from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
 import { recreationSteps, resizeObstacle } from '../../../owners/plan/recreation.ts';
 import { applyCommand, kubectl, plainKubectl, patchCommand } from '../command.ts';
 import { findNamed, type ClusterFacts } from '../facts.ts';

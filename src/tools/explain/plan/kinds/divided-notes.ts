@@ -3,24 +3,24 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { type KubernetesObject, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  clusterByOrdinal,
+  contextsOf,
+  isFenced,
+} from '../../../../core/api/ordinal/cluster-assignment.ts';
+import { MEMBER_NAMES_MISSING_CONDITION } from '../../../../core/api/ordinal/condition-names.ts';
+import {
+  annotatedFences,
+  destinationOf,
+  discardingHomeOf,
+  FENCED_CLUSTERS_ANNOTATION,
+  isMarkedFenced,
+  liftsFence,
+} from '../../../../core/api/ordinal/fence-marks.ts';
 import { claimNames, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { findLeaderElectionRole } from '../../../../core/workload/plan/api-election.ts';
-import {
-  destinationOf,
-  clusterByOrdinal,
-  isFenced,
-  liftsFence,
-} from '../../../../statefulset/controller/plan/divided/division.ts';
-import {
-  annotatedFences,
-  FENCED_CLUSTERS_ANNOTATION,
-  isMarkedFenced,
-} from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
-import { MEMBER_NAMES_MISSING_CONDITION } from '../../../../statefulset/controller/plan/divided/member-names.ts';
-import { contextsOf } from '../../../../statefulset/controller/plan/divided/observation.ts';
-import { discardingHomeOf } from '../../../../statefulset/controller/plan/divided/outside-changes.ts';
 import { objectArguments } from '../command.ts';
 import { truncatedListText } from '../reason.ts';
 

@@ -8,35 +8,30 @@ import type {
   ClusterReport,
 } from '../../../../core/api/ordinal/any-set.ts';
 import {
+  clusterByOrdinal,
+  isFenced,
+  isGated,
+} from '../../../../core/api/ordinal/cluster-assignment.ts';
+import {
+  CHANGE_DISCARDED,
+  CHANGED_OUTSIDE_HOME,
+  HOME_LACKS_SET,
+  LINK_MISSING,
+  unlinkedClustersIn,
+} from '../../../../core/api/ordinal/condition-names.ts';
+import {
+  annotatedFences,
+  FENCED_CLUSTERS_ANNOTATION,
+} from '../../../../core/api/ordinal/fence-marks.ts';
+import {
   desiredOrdinals,
   isBeyondReplicas,
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { skipLeaveAnnotation, skipsLeave } from '../../../../core/api/ordinal/skip-leave.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import {
-  clusterByOrdinal,
-  isFenced,
-} from '../../../../statefulset/controller/plan/divided/division.ts';
-import {
-  annotatedFences,
-  FENCED_CLUSTERS_ANNOTATION,
-} from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
-import { isGated } from '../../../../statefulset/controller/plan/divided/observation.ts';
-import {
-  CHANGE_DISCARDED,
-  CHANGED_OUTSIDE_HOME,
-} from '../../../../statefulset/controller/plan/divided/outside-changes.ts';
-import {
-  HOME_LACKS_SET,
-  LINK_MISSING,
-  unlinkedClustersIn,
-} from '../../../../statefulset/controller/plan/divided/report.ts';
-import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
-import {
-  skipLeaveAnnotation,
-  skipsLeave,
-} from '../../../../statefulset/controller/plan/membership/skip-leave.ts';
 import { startedMembersOf } from '../../../../statefulset/controller/plan/membership/started-members.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { kubectl, applyCommand, whyCommand, type Command } from '../command.ts';

@@ -14,12 +14,9 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
+import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../../../../core/api/ordinal/pod-identity.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import {
-  POD_INDEX_LABEL,
-  POD_NAME_LABEL,
-} from '../../../../statefulset/controller/plan/identity.ts';
 import { kubectl, plainKubectl, patchCommand, whyCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { explainPolicies } from '../network/explain-policies.ts';

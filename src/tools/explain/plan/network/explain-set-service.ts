@@ -2,7 +2,7 @@
 // each other up.
 import type { Service } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import {
@@ -44,6 +44,16 @@ export function explainSetService(
   return own
     ? { ...missing, opens: [correctionOf(set, nameOf(own), facts), ...missing.opens] }
     : missing;
+}
+
+/** Beside other reasons, the missing Service is only a note, because it may not be their cause. */
+export function notesOnSetService(set: AnySet, facts: ClusterFacts, waits: readonly Reason[]) {
+  if (isDividedSet(set) || waits.some(({ reason }) => reason === 'ServiceMissing')) return [];
+  const missing = explainSetService(set, facts, true);
+  const isAffected = memberPodsOf(set, facts.pods).some(
+    ({ status }) => status?.phase === 'Running',
+  );
+  return missing && isAffected ? [`warning: ${missing.message}`] : [];
 }
 
 function creationOf(service: string, set: AnySet): Command[] {

@@ -4,7 +4,7 @@ import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-
 import type { Pod, Service, ServicePort } from '../../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { owningWorkloadKeyOf } from '../pods/owned-pods.ts';
+import { owningWorkloadKeyOf } from '../pods/owning-workload.ts';
 import { truncatedListText } from '../reason.ts';
 
 /** Whether the pod lists the target of the Service's port among its own ports. */

@@ -1,20 +1,13 @@
 // Why a pod that has a node is not ready: its containers, in the order in which they start.
-import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { ContainerStatus, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { NEVER_READY_GATE } from '../../../../core/api/ordinal/restore-marks.ts';
-import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import {
-  kubectl,
-  logsCommand,
-  plainKubectl,
-  safeNameArgument,
-  whyCommand,
-  type Command,
-} from '../command.ts';
-import { findNamed, newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
+import { latestSignOf } from '../../../catalog/plan/log-signs.ts';
+import { kubectl, logsCommand, plainKubectl, safeNameArgument, type Command } from '../command.ts';
+import { logKey, newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
+import { attachedElsewhere } from './attached-elsewhere.ts';
 import {
   explainCrash,
   CRASH_LOOP_THRESHOLDS,
@@ -235,43 +228,6 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: ClusterF
   });
 }
 
-const ATTACHED_ELSEWHERE =
-  'another node must release the volume first; if that node is down for certain, give it the ' +
-  'taint node.kubernetes.io/out-of-service; find the node with:';
-
-/**
- * A volume is attached to another node either for a pod that runs there, or for one that is gone.
- */
-function attachedElsewhere(pod: Pod, { pods, claims }: ClusterFacts) {
-  const isShared = (name: string) =>
-    findNamed(claims, name)?.spec?.accessModes?.some((mode) => mode.endsWith('Many'));
-  const own = claimNames(pod).filter((name) => !isShared(name));
-  const claimOf = (other: Pod) => claimNames(other).find((name) => own.includes(name));
-  const holder = pods.find(
-    (other) =>
-      other.spec?.nodeName !== pod.spec?.nodeName &&
-      other.status?.phase === 'Running' &&
-      claimOf(other),
-  );
-  const ofNode = {
-    opens: ATTACHED_ELSEWHERE,
-    commands: [plainKubectl('get', 'volumeattachments')],
-  };
-  if (!holder) return ofNode;
-  const message = `its PVC ${claimOf(holder)} is attached to node ${holder.spec?.nodeName}, where pod ${nameOf(holder)} has it (Multi-Attach error)`;
-  if (!isUp(holder)) {
-    return {
-      message,
-      opens: 'that pod must stop first; see its state:',
-      commands: [whyCommand(holder)],
-    };
-  }
-  const opens =
-    'pods on two nodes cannot share a ReadWriteOnce PVC. Give each replica its own PVC with a claim template (volumeClaimTemplates), ' +
-    'or run only one pod, for a Deployment with the strategy Recreate';
-  return { message, opens, commands: [] };
-}
-
 const PREPARATION_FAULTS = [
   'FailedMount',
   'FailedAttachVolume',
@@ -293,7 +249,10 @@ function explainProbe(pod: Pod, status: ContainerStatus, facts: ClusterFacts): R
     probeCause(shortenErrorMessage(said ?? ''), port) ||
     (command ? `it runs ${shortenErrorMessage(command)}` : '');
   const answer = `${probeTarget(pod, name, probe)}${cause && `: ${cause}`}`;
-  if (isInFirstMinutes(pod, status, facts)) {
+  const log = facts.logs?.get(logKey(pod, name))?.split('\n') ?? [];
+  // A server at its quota keeps running, and neither time nor another probe helps it.
+  const quota = latestSignOf(['quota'], [...log, said ?? '']);
+  if (!quota && isInFirstMinutes(pod, status, facts)) {
     const message = `container ${name} is starting`;
     if (said === undefined)
       return { ...applicationStarts(status, message), reason: 'ContainerStarting' };
@@ -311,7 +270,7 @@ function explainProbe(pod: Pod, status: ContainerStatus, facts: ClusterFacts): R
     // If the probe has not failed yet, the container may only need time.
     byItself: said === undefined,
     commands: [logsCommand(pod, name)],
-    ofTemplate: true,
+    ...(quota ? { opens: `${quota.advice} See the logs:`, byItself: false } : { ofTemplate: true }),
   });
 }
 

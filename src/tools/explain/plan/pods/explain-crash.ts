@@ -1,20 +1,18 @@
 // Explains why a container exited, from its status and the end of its log.
-import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   ContainerStateTerminated,
   ContainerStatus,
   Pod,
 } from '../../../../core/api/generated/types.ts';
 import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
-import { REPAIR_ADVICE } from '../../../../core/base/pure/repair-advice.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
-import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
+import { latestSignOf } from '../../../catalog/plan/log-signs.ts';
 import { kubectl, logsCommand } from '../command.ts';
 import { logKey, newestWarning, type ClusterFacts } from '../facts.ts';
 import { missesClusterDns } from '../network/failed-lookups.ts';
 import { makeReason, type Reason } from '../reason.ts';
-import { explainFullClaims, NO_SPACE, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
-import { deniedClaimPath, ownerAdvice } from './denied-files.ts';
+import { explainFullClaims, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
+import { spaceAdvice } from '../volumes/space-advice.ts';
 import {
   containerOf,
   killingProbe,
@@ -22,6 +20,7 @@ import {
   probeCause,
   probeTarget,
 } from './failed-probe.ts';
+import { loggedCause } from './logged-cause.ts';
 import { runsAsPlainProcesses } from './plain-processes.ts';
 import { platformAdvice } from './wrong-platform.ts';
 
@@ -51,14 +50,11 @@ export function explainCrash(pod: Pod, status: ContainerStatus, facts: ClusterFa
   });
   const warning = newestWarning(facts, pod, NODE_LIMITS)?.message;
   const ofNode = warning ? [{ how: `its node warns: ${warning}`, commands: [] }] : [];
-  const isOfFiles = mayHaveRejectedData(pod, status, facts) && claimNames(pod).length > 0;
-  return { ...reason, opens: [...ofNode, ...reason.opens, ...(isOfFiles ? [REPAIR] : [])] };
+  return { ...reason, opens: [...ofNode, ...reason.opens] };
 }
 
 /** The events with which Ordinal's kubelet says that a container may not work on its machine. */
 const NODE_LIMITS = ['OneUserOnly', 'FolderNotWritable'];
-
-const REPAIR = { how: `if the files on its volume are damaged, ${REPAIR_ADVICE}`, commands: [] };
 
 /**
  * Whether the container was lost together with its node. It then has an exit code, but did not fail
@@ -115,7 +111,8 @@ export function howItEnded(pod: Pod, status: ContainerStatus, facts: ClusterFact
   const lastLine = lastLinesOf(pod, status, facts).lastLines?.at(-1) ?? '';
   // A termination message that is the end of the log is shown line by line below.
   const isLogged = lastLine !== '' && message.trimEnd().endsWith(`\n${lastLine}`);
-  const said = isLogged ? lastLine : message.trim() || lastLine;
+  const cause = loggedCause(pod, status.name, outputOf(pod, status, facts))?.line.trim();
+  const said = (isLogged ? '' : message.trim()) || cause || lastLine;
   return `exited with code ${exitCode ?? '?'}${said && `: ${shortenErrorMessage(said)}`}`;
 }
 
@@ -143,27 +140,6 @@ function cut(line: string): string {
   if (line.length <= MESSAGE_MAX) return line;
   return `${line.slice(0, MESSAGE_MAX / 2)} … ${line.slice(-MESSAGE_MAX / 2)}`;
 }
-
-/** Log patterns that point to a cause outside the program, each with its remedy. */
-const OUTSIDE: readonly [RegExp, (suspects: () => string[]) => string][] = [
-  [
-    // These errors rarely name the exhausted limit. It is most likely inotify's, because a pod may
-    // open a million files but only a few inotify instances.
-    /inotify|too many open files|EMFILE|file watchers reached/i,
-    () =>
-      'the inotify limits of its node are too low: run `sudo sysctl ' +
-      'fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=524288` on the ' +
-      'node; see the logs:',
-  ],
-  [
-    NO_SPACE,
-    (suspects) => {
-      const claims = suspects();
-      const where = claims.length > 0 ? `the volume of its PVC ${claims.join(' or ')}` : 'its disk';
-      return `${where} is full: free up space, or expand it by requesting more in its PVC; see the logs:`;
-    },
-  ],
-];
 
 const NOT_EXECUTABLE = /exec format error/i;
 
@@ -193,18 +169,19 @@ export function mayHaveRejectedData(
     return false;
   }
   const said = outputOf(pod, status, facts);
-  const { cause = 'version' } = loggedCause(pod, status, said) ?? {};
-  const isOutside =
-    missesClusterDns(pod, facts) ||
-    NOT_EXECUTABLE.test(said) ||
-    OUTSIDE.some(([pattern]) => pattern.test(said));
-  return cause === 'version' && !isOutside && !killingProbe(pod, status, facts);
+  const { cause = 'version' } = loggedCause(pod, status.name, said) ?? {};
+  const isOutside = missesClusterDns(pod, facts) || NOT_EXECUTABLE.test(said);
+  return ['version', 'damage'].includes(cause) && !isOutside && !killingProbe(pod, status, facts);
 }
 
-function loggedCause(pod: Pod, { name }: ContainerStatus, said: string) {
-  const known = LOGGED_CAUSES.find(({ sign }) => sign.test(said));
-  const path = deniedClaimPath(pod, name, said);
-  return known ?? (path === undefined ? undefined : { cause: 'owner', advice: ownerAdvice(path) });
+function remedyForSpace(pod: Pod, said: string, facts: ClusterFacts): string {
+  if (explainFullClaims(pod, facts).length > 0)
+    return 'it needs space on that volume; see the logs:';
+  const claims = possiblyFullClaims(pod, said, facts);
+  const where = claims.length > 0 ? `the volume of its PVC ${claims.join(' or ')}` : 'its disk';
+  const remedy = `${where} is full: free up space, or expand it by requesting more in its PVC`;
+  const advice = spaceAdvice(pod, claims);
+  return advice ? `${remedy}. ${advice}. See the logs:` : `${remedy}; see the logs:`;
 }
 
 function remedyOf(pod: Pod, status: ContainerStatus, facts: ClusterFacts): { opens: string } {
@@ -231,19 +208,18 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: ClusterFacts): { ope
     };
   }
   const said = outputOf(pod, status, facts);
-  if (NO_SPACE.test(said) && explainFullClaims(pod, facts).length > 0)
-    return { opens: 'it needs space on that volume; see the logs:' };
-  const outside = OUTSIDE.find(([pattern]) => pattern.test(said));
-  if (outside) return { opens: outside[1](() => possiblyFullClaims(pod, said, facts)) };
-  const logged = loggedCause(pod, status, said);
-  if (logged?.cause === 'owner' && runsAsPlainProcesses(pod)) {
+  // Of a program that a probe has killed, the answer to that probe is the last word.
+  const deadly = killingProbe(pod, status, facts);
+  const logged =
+    latestSignOf(['quota'], [deadly?.said ?? '']) ?? loggedCause(pod, status.name, said);
+  if (logged?.cause === 'space') return { opens: remedyForSpace(pod, said, facts) };
+  if (['owner', 'mount'].includes(logged?.cause ?? '') && runsAsPlainProcesses(pod)) {
     return {
       opens:
         'as a plain process, it may be writing to a folder of the machine instead of its volume; see the logs:',
     };
   }
   if (logged) return { opens: `${logged.advice} See the logs:` };
-  const deadly = killingProbe(pod, status, facts);
   if (deadly) {
     const remedy =
       probePortMismatch(pod, status.name, deadly)?.remedy ?? 'give the probe more time';

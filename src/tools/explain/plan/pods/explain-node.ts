@@ -4,10 +4,10 @@ import type { Node, Pod, PodDisruptionBudget } from '../../../../core/api/genera
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { POD_NAME_LABEL } from '../../../../core/api/ordinal/pod-identity.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { fencedSecondsOf } from '../../../../statefulset/controller/plan/fencing/guard-container.ts';
-import { POD_NAME_LABEL } from '../../../../statefulset/controller/plan/identity.ts';
 import { kubectl, plainKubectl, safeNameArgument, patchCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { truncatedListText, makeReason, type Reason } from '../reason.ts';

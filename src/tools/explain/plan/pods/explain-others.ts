@@ -5,7 +5,8 @@ import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { explainLonePod } from '../explain-object.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { DerivedExplanation } from '../reason.ts';
-import { owningWorkloadKeyOf, workloadKeysOf } from './owned-pods.ts';
+import { workloadKeysOf } from './owned-pods.ts';
+import { owningWorkloadKeyOf } from './owning-workload.ts';
 
 /** Explains one pod per owner, because the others usually have the same reason. */
 export function explainOtherPods(facts: ClusterFacts): DerivedExplanation[] {

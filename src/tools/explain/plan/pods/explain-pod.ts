@@ -1,4 +1,5 @@
 // Why one pod is not ready, does not end or may not be evicted.
+import { setsNodeName } from '../../../../core/api/core/pod/sets-node-name.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
@@ -14,6 +15,7 @@ import { withDnsPolicyStep } from '../network/failed-lookups.ts';
 import { makeReason, type MemberState, type Reason } from '../reason.ts';
 import { explainClaim } from '../volumes/explain-claim.ts';
 import { explainFullClaims } from '../volumes/explain-full-volume.ts';
+import { OF_SKIPPED_SCHEDULER } from '../volumes/skipped-scheduler.ts';
 import { explainInjectedFaults } from './explain-breakage.ts';
 import { explainContainers } from './explain-containers.ts';
 import {
@@ -69,6 +71,11 @@ export function explainPod(pod: Pod, facts: ClusterFacts): Reason[] {
       explainEviction(pod, facts) ?? [],
       ofClaims(claims),
     ].flat();
+  // The kubelet only reports that it cannot mount an unbound PVC, and the PVC knows why.
+  const unbound = ofClaims(claims.filter(({ status }) => status?.phase === 'Pending'));
+  const isCause = ({ reason }: Reason) =>
+    setsNodeName(pod) || OF_SKIPPED_SCHEDULER.includes(reason);
+  if (unbound.some(isCause)) return unbound;
   // A pod that does not run holds its deleted PVCs too, and replacing it would lose their data.
   const own = withDnsPolicyStep(pod, [...faults, ...explainContainers(pod, facts)], facts);
   return [...own, ...ofClaims(claims.filter(isTerminating))];

@@ -1,23 +1,10 @@
 // Finds a workload's pods and merges their reasons, which pods of one template usually share.
-import { HASH_LABEL } from '../../../../cluster/controllers/deployment/plan/replica-sets.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import {
-  controllerOf,
-  nameOf,
-  uidOf,
-  type KubernetesObject,
-} from '../../../../core/api/meta/object.ts';
+import { nameOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { reasonAbout, type Reason } from '../reason.ts';
 import { explainPod } from './explain-pod.ts';
-
-/** Derives the Deployment from the ReplicaSet's name, so that ReplicaSets need not be read. */
-export function owningWorkloadKeyOf(pod: Pod): string {
-  const owner = controllerOf(pod);
-  const suffix = `-${pod.metadata.labels?.[HASH_LABEL]}`;
-  const isOfDeployment = owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix);
-  return isOfDeployment ? `Deployment/${owner.name.slice(0, -suffix.length)}` : (owner?.uid ?? '');
-}
+import { owningWorkloadKeyOf } from './owning-workload.ts';
 
 const keyOfWorkload = (workload: KubernetesObject) =>
   workload.kind === 'Deployment' ? `Deployment/${nameOf(workload)}` : uidOf(workload);

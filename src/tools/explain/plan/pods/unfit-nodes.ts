@@ -186,7 +186,7 @@ function explainTakenPort(
  */
 function optionFor([first]: readonly SchedulerNodeInfo[]): string {
   const isOurs = first?.node.status?.nodeInfo?.kubeletVersion.includes('+ordinal') === true;
-  return isOurs ? ' (ordinal down, and then ordinal up --nodes N)' : '';
+  return isOurs ? ' (`ordinal down`, and then `ordinal up --nodes N`)' : '';
 }
 
 /** The labels of the pod's node selector that the node lacks or has with another value. */

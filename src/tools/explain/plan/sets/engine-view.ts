@@ -1,4 +1,5 @@
 // A set as its controller sees it, so that the planner decides here as it would in the cluster.
+import { isFileSystemResizePending } from '../../../../core/api/core/volume/claim-size.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
@@ -13,7 +14,6 @@ import {
 } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { groupKeyOf } from '../../../../statefulset/controller/plan/rollout/group.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
-import { isFileSystemResizePending } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
 import type { ClusterFacts } from '../facts.ts';
 
 /** The snapshot of the controller's next sync. */

@@ -10,16 +10,12 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { isDividedSet } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, parsePodName, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
+import { isLeaderPod } from '../../../../core/workload/plan/leader-pod.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import {
-  ordinalOf,
-  parsePodName,
-  revisionOf,
-} from '../../../../statefulset/controller/plan/identity.ts';
-import { isLeaderPod } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
 import { noSpareMemberMessage } from '../../../../statefulset/controller/plan/membership/quorum.ts';
 import { verifyFailureOf } from '../../../../statefulset/controller/plan/rollout/verify.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';

@@ -3,34 +3,26 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { isStopped } from '../../../../core/api/ordinal/any-set.ts';
+import { isStopped, progressDeadlineSeconds } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { isBelowPartition, isInUpdateRange } from '../../../../core/api/ordinal/update-reach.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
-import { findMembers } from '../../../../statefulset/controller/plan/find-members.ts';
-import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { plan, runningSnapshot } from '../../../../statefulset/controller/plan/plan.ts';
-import type { DownMembers } from '../../../../statefulset/controller/plan/rollout/down-members.ts';
-import { isOnLostNode } from '../../../../statefulset/controller/plan/rollout/failed-revision.ts';
-import {
-  progressDeadlineSeconds,
-  waitsForNode,
-} from '../../../../statefulset/controller/plan/rollout/pending-pods.ts';
-import { mayFitOtherNodes } from '../../../../statefulset/controller/plan/rollout/placement.ts';
 import {
   brokenFromMs,
   hasRestarted,
   isBroken,
   isFlapping,
+  isOnLostNode,
+  isSteadilyReady,
   pastPendingFromMs,
   runningSteadilyFromMs,
-} from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
-import {
-  isBelowPartition,
-  isInUpdateRange,
-} from '../../../../statefulset/controller/plan/rollout/reach.ts';
-import {
-  isSteadilyReady,
-  lacksQuorum,
-} from '../../../../statefulset/controller/plan/rollout/trial.ts';
+  waitsForNode,
+} from '../../../../core/workload/plan/pod-health.ts';
+import { findMembers } from '../../../../statefulset/controller/plan/find-members.ts';
+import { plan, runningSnapshot } from '../../../../statefulset/controller/plan/plan.ts';
+import type { DownMembers } from '../../../../statefulset/controller/plan/rollout/down-members.ts';
+import { mayFitOtherNodes } from '../../../../statefulset/controller/plan/rollout/placement.ts';
+import { lacksQuorum } from '../../../../statefulset/controller/plan/rollout/trial.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { makeReason, truncatedListText, type Reason, type Step } from '../reason.ts';

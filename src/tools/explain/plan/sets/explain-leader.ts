@@ -2,7 +2,7 @@
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { NO_LEADER } from '../../../../statefulset/controller/plan/leader/no-leader.ts';
+import { NO_LEADER } from '../../../../core/api/ordinal/condition-names.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import { plainKubectl } from '../command.ts';

@@ -7,11 +7,8 @@ import type {
   StatefulSet,
 } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import { LEAVE_FAILED, LEAVING_ANNOTATION } from '../../../../core/api/ordinal/hook-marks.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
-import {
-  LEAVE_FAILED,
-  LEAVING_ANNOTATION,
-} from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import {
   buildOrdinalSet,
   claimTemplate,

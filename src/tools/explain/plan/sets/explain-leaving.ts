@@ -3,14 +3,16 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { claimNames, desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { claimsOfOrdinal } from '../../../../statefulset/controller/plan/claim-changes.ts';
-import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import {
-  isLeaveCancelled,
   CANCEL_LEAVE,
   hasLeft,
-} from '../../../../statefulset/controller/plan/membership/hooks.ts';
+  isLeaveCancelled,
+} from '../../../../core/api/ordinal/hook-marks.ts';
+import { claimNames, desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { skipLeaveAnnotation } from '../../../../core/api/ordinal/skip-leave.ts';
+import { hasStarted, isBroken, isFlapping } from '../../../../core/workload/plan/pod-health.ts';
+import { claimsOfOrdinal } from '../../../../statefulset/controller/plan/claim-changes.ts';
 import {
   leaveFailure,
   leaveObstacle,
@@ -21,13 +23,7 @@ import {
   pendingLeaves,
   leaveProblemOf,
 } from '../../../../statefulset/controller/plan/membership/restart-to-leave.ts';
-import { skipLeaveAnnotation } from '../../../../statefulset/controller/plan/membership/skip-leave.ts';
 import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/membership/started-members.ts';
-import {
-  hasStarted,
-  isBroken,
-  isFlapping,
-} from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
 import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';

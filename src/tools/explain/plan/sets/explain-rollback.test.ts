@@ -1,5 +1,7 @@
 // Which revision the advice leads to, before and after a rollback.
 import { expect, it } from 'vitest';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalStart } from '../../../../core/api/ordinal/members.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { ownerReferenceToSet } from '../../../../statefulset/controller/plan/identity.ts';
 import { withSetDefaults } from '../../../../statefulset/controller/plan/observed-set.ts';
@@ -46,9 +48,11 @@ it.each([
   },
 );
 
-/** web-0 crashes, and the set has returned from a revision that is ten minutes old. */
-function adviceAfterRollback(othersMinutes: number, annotations = {}) {
-  const set = withObservedStatus(base);
+/** The first member crashes, and the set has returned from a revision that is ten minutes old. */
+function adviceAfterRollback(othersMinutes: number, annotations = {}, from: AnySet = base) {
+  const set = withObservedStatus(from);
+  const start = ordinalStart(set);
+  const owned = { ownerReferences: [ownerReferenceToSet(set)] };
   const crash = {
     name: 'c',
     image: 'nginx',
@@ -62,19 +66,19 @@ function adviceAfterRollback(othersMinutes: number, annotations = {}) {
     ...pod,
     metadata: { ...pod.metadata, creationTimestamp: ago(minutes) },
   });
-  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-web-0' } }];
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: `data-web-${start}` } }];
   const parts = { state: 'unready', status: { containerStatuses: [crash] }, spec: { volumes } };
   return commandsFor(set, 0, {
     pods: [
-      created(memberOf(set, 0, parts as never), 2),
-      ...[1, 2].map((ordinal) => created(memberOf(set, ordinal), othersMinutes)),
+      created(memberOf(set, start, parts as never), 2),
+      ...[1, 2].map((index) => created(memberOf(set, start + index), othersMinutes)),
     ],
     claims: [
       {
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
         metadata: {
-          name: 'data-web-0',
+          name: `data-web-${start}`,
           namespace: set.metadata.namespace,
           creationTimestamp: ago(60),
         },
@@ -82,8 +86,8 @@ function adviceAfterRollback(othersMinutes: number, annotations = {}) {
       },
     ],
     revisions: [
-      revision('web-later', 2, { creationTimestamp: ago(10), annotations }),
-      revision('web-new', 3, { creationTimestamp: ago(60) }),
+      revision('web-later', 2, { ...owned, creationTimestamp: ago(10), annotations }),
+      revision('web-new', 3, { ...owned, creationTimestamp: ago(60) }),
     ],
   }).join('\n');
 }
@@ -91,6 +95,15 @@ function adviceAfterRollback(othersMinutes: number, annotations = {}) {
 it('a crash is blamed on a rollback only if the rollout can have reached the member', () => {
   expect(adviceAfterRollback(5)).toContain('--to-revision=2');
   expect(adviceAfterRollback(60)).not.toMatch(/--to-revision|restore/);
+});
+
+it.each([0, 5])('a member below the partition was not reached, with ordinals.start %i', (start) => {
+  const adviceWith = (partition: number) => {
+    const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition } };
+    return adviceAfterRollback(60, {}, buildSet({ ordinals: { start }, updateStrategy }));
+  };
+  expect(adviceWith(2)).not.toMatch(/--to-revision|restore/);
+  expect(adviceWith(0)).toContain('--to-revision=2');
 });
 
 it('the way forward to a revision that has failed has the option that it needs', () => {

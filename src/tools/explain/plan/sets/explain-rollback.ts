@@ -2,17 +2,21 @@
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { ControllerRevision, Pod } from '../../../../core/api/generated/types.ts';
 import { helmReleaseOf } from '../../../../core/api/meta/helm-release.ts';
-import { matches } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { isBelowPartition } from '../../../../core/api/ordinal/update-reach.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
-import { revisionOf, ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { templateAtRevision } from '../../../../statefulset/controller/plan/revisions.ts';
-import { recordedFailure } from '../../../../statefulset/controller/plan/rollout/revision-failure.ts';
+import {
+  recordedFailure,
+  templateAtRevision,
+} from '../../../../core/workload/plan/revision-data.ts';
+import { outlookOf } from '../../../../statefulset/controller/plan/outlook.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { catalogEntryOf } from '../../../catalog/plan/catalog.ts';
 import { parseImage } from '../../../catalog/plan/image.ts';
+import { isBefore, versionOf } from '../../../catalog/plan/versions.ts';
 import { kubectl, rolloutCommand, objectArguments } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { mayHaveRejectedData } from '../pods/explain-crash.ts';
@@ -75,14 +79,14 @@ export function explainRollback(
  * A member that is updated earlier still has its pod from before that revision. A lost pod of a
  * StatefulSet gets the revision out of turn, unless a partition keeps it.
  */
-function wasNeverReached(pod: Pod, revision: ControllerRevision, { set, pods }: Snapshot): boolean {
-  const ordinal = ordinalOf(pod) ?? 0;
-  const { partition = 0, group } = set.spec?.updateStrategy?.rollingUpdate ?? {};
-  if (group || (set.kind !== 'OrdinalSet' && ordinal >= partition)) return false;
-  const leader = parsedSelector(set.spec?.leader?.selector);
-  const comesEarlier = (other: Pod) =>
-    (ordinalOf(other) ?? 0) > ordinal && !(leader && matches(leader, other.metadata.labels));
-  return pods.some((other) => comesEarlier(other) && createdMs(other) < createdMs(revision));
+function wasNeverReached(pod: Pod, revision: ControllerRevision, snapshot: Snapshot): boolean {
+  const { set, pods } = snapshot;
+  if (set.spec?.updateStrategy?.rollingUpdate?.group) return false;
+  if (set.kind !== 'OrdinalSet' && !isBelowPartition(set, ordinalOf(pod))) return false;
+  const placeOf = (member: Pod) => outlookOf(snapshot, ordinalOf(member)).place ?? Infinity;
+  return pods.some(
+    (other) => placeOf(other) < placeOf(pod) && createdMs(other) < createdMs(revision),
+  );
 }
 
 /**
@@ -108,15 +112,12 @@ function newerVersion(pod: Pod, container: string, { set, revisions }: Snapshot)
   return { revision, name };
 }
 
-/**
- * Compares the versions in two image tags. Returns 0 unless both are versions of the same image.
- */
+/** Returns 0 unless both are versions of the same image. */
 function compareTags(left: string | undefined, right: string | undefined): number {
-  const one = parseImage(left);
-  const other = parseImage(right);
-  const [a, b] = [one, other].map(({ tag }) => /^v?(\d+(\.\d+)*)/.exec(tag)?.[1]);
-  if (one.name !== other.name || a === undefined || b === undefined) return 0;
-  return a.localeCompare(b, 'en', { numeric: true });
+  if (parseImage(left).name !== parseImage(right).name) return 0;
+  const program = catalogEntryOf({ image: left }) ?? { name: parseImage(left).name };
+  const [one, other] = [left, right].map((image) => versionOf(image, program));
+  return Number(isBefore(other, one?.join('.'))) - Number(isBefore(one, other?.join('.')));
 }
 
 function forwardStep(pod: Pod, newer: ControllerRevision, snapshot: Snapshot): Step {

@@ -2,11 +2,8 @@
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isObserved } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetCondition } from '../../../../core/api/ordinal/any-set.ts';
+import { SYNC_FAILED, UNKNOWN_FIELDS } from '../../../../core/api/ordinal/condition-names.ts';
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
-import {
-  SYNC_FAILED,
-  UNKNOWN_FIELDS,
-} from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import {
   ABANDONED_ANNOTATION,

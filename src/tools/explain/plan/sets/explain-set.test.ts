@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
+import { LEAVING_ANNOTATION } from '../../../../core/api/ordinal/hook-marks.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { LEAVING_ANNOTATION } from '../../../../statefulset/controller/plan/membership/hooks.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import {
   buildFacts,

@@ -12,25 +12,26 @@ import {
 } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals, isClaimOfSet, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
-import { quoted } from '../../../../core/base/pure/command.ts';
-import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { memberPodsOf, plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
-import { plan } from '../../../../statefulset/controller/plan/plan.ts';
-import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import {
   nameCollisionsOf,
   claimCollisionMessage,
-} from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
+} from '../../../../core/api/ordinal/same-claims.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
+import { memberPodsOf, plannedSet } from '../../../../statefulset/controller/plan/observed-set.ts';
+import { plan } from '../../../../statefulset/controller/plan/plan.ts';
+import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withHelmRemedies } from '../helm-remedies.ts';
 import { explainDividedSet } from '../kinds/explain-divided.ts';
 import { explainPeerDnsWait } from '../network/explain-peers.ts';
-import { explainSetService } from '../network/explain-set-service.ts';
+import { explainSetService, notesOnSetService } from '../network/explain-set-service.ts';
 import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
 import { overdue } from '../pods/first-minutes.ts';
+import { explainNextStart } from '../pods/next-start.ts';
 import {
   makeReason,
   severityOf,
@@ -69,13 +70,18 @@ export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
     ...(explained.notes ?? []),
     ...notesOnData(set, facts),
     ...notesOnKeptClaims(set, facts),
+    ...notesOnSetService(set, facts, explained.waits),
   ];
   return withHelmRemedies(set, notes.length > 0 ? { ...explained, notes } : explained);
 }
 
 /** Adds what endangers the data although all members may be ready. */
 function withDangers(set: AnySet, facts: ClusterFacts, explained: ExplainedSet): ExplainedSet {
-  const reasons = [explainLeader(set, facts) ?? [], explainRival(set, facts) ?? []].flat();
+  const reasons = [
+    explainLeader(set, facts) ?? [],
+    explainRival(set, facts) ?? [],
+    explainNextStart(set, facts),
+  ].flat();
   if (reasons.length === 0) return explained;
   const severity = explained.severity === 'down' ? 'down' : 'degraded';
   return { ...explained, severity, waits: [...reasons, ...explained.waits], isSettled: false };

@@ -1,11 +1,11 @@
 // Explains a set from its stop until its earlier members are back (OS-208 … OS-211).
-import { isObserved, nameOf } from '../../../../core/api/meta/object.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import { isStopped, type AnySet, type AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { missingClaimWarnings } from '../../../../core/api/ordinal/stopped-claims.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
-import { recordedFailure } from '../../../../statefulset/controller/plan/rollout/revision-failure.ts';
+import { recordedFailure } from '../../../../core/workload/plan/revision-data.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { earlierMembers } from '../../../../statefulset/controller/plan/stop/stop-record.ts';
 import { patchCommand } from '../command.ts';
@@ -20,17 +20,9 @@ export function stoppedSummary(set: AnySet, pods: readonly unknown[]): string | 
 }
 
 export function explainStop({ set }: Snapshot): Reason[] {
-  if (!isStopped(set)) {
-    const message = `the members that ran before the stop (${set.status?.stop?.members}) are starting, and changes wait for them`;
-    return [makeReason('Starting', { message, opens: 'wait for those members', byItself: true })];
-  }
-  if (!isObserved(set) || set.status?.stop) return [];
-  return [
-    makeReason('StopIgnored', {
-      message: 'the controller ignores spec.stopped, because it is older than that field',
-      opens: 'upgrade the controller',
-    }),
-  ];
+  if (isStopped(set)) return [];
+  const message = `the members that ran before the stop (${set.status?.stop?.members}) are starting, and changes wait for them`;
+  return [makeReason('Starting', { message, opens: 'wait for those members', byItself: true })];
 }
 
 export function notesOnStop(snapshot: Snapshot): string[] {

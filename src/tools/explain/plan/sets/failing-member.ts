@@ -1,11 +1,8 @@
 // While an updated member is seen to fail, no advice may give its template to members that work.
-import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { memoized } from '../../../../core/base/pure/memoize.ts';
-import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
-import { revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { runningSteadilyFromMs } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
-import { isSteadilyReady } from '../../../../statefulset/controller/plan/rollout/trial.ts';
+import { healthOf, isSteadilyReady } from '../../../../core/workload/plan/pod-health.ts';
 import { verifyFailureOf } from '../../../../statefulset/controller/plan/rollout/verify.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import type { ClusterFacts } from '../facts.ts';
@@ -19,17 +16,6 @@ interface FailingMember {
   readonly mayLackPeers: boolean;
 }
 
-/** After this long without a crash, the kubelet forgets its back-off. */
-const RECOVERED_MS = 600_000;
-
-function crashes(pod: Pod, nowMs: number): boolean {
-  if (isSteadilyReady(pod, nowMs) || runningSteadilyFromMs(pod) + RECOVERED_MS <= nowMs)
-    return false;
-  return containerStatusesOf(pod).some(
-    ({ restartCount, state }) => restartCount > 0 || (state?.terminated?.exitCode ?? 0) !== 0,
-  );
-}
-
 /** Each reason of each member asks for this, and a set may have thousands. */
 const failingMembersOf = memoized(({ pods, revisions, nowMs }: Snapshot): FailingMember[] => {
   const update = nameOf(revisions.update);
@@ -37,9 +23,9 @@ const failingMembersOf = memoized(({ pods, revisions, nowMs }: Snapshot): Failin
   const mayLackPeers = !pods.some((pod) => isSteadilyReady(pod, nowMs));
   return pods
     .filter((pod) => revisionOf(pod) === update && !isTerminating(pod))
-    .filter((pod) => crashes(pod, nowMs) || verifyFailureOf(pod))
+    .filter((pod) => healthOf(pod, nowMs).crashes || verifyFailureOf(pod))
     .map((pod) => {
-      const what = crashes(pod, nowMs) ? 'crashes' : 'has failed hooks.verify';
+      const what = healthOf(pod, nowMs).crashes ? 'crashes' : 'has failed hooks.verify';
       return { text: `${nameOf(pod)} ${what} with the new template`, mayLackPeers };
     });
 });

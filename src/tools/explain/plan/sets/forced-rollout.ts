@@ -1,15 +1,11 @@
 // The steps with which a user gives old members the new template, although the rollout waits.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { isOrdered, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalStart } from '../../../../core/api/ordinal/members.ts';
-import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { isOrdered } from '../../../../statefulset/controller/plan/ordinals.ts';
-import {
-  isBroken,
-  runningSteadilyFromMs,
-} from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
-import { isBelowPartition } from '../../../../statefulset/controller/plan/rollout/reach.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { isBelowPartition } from '../../../../core/api/ordinal/update-reach.ts';
+import { isBroken, runningSteadilyFromMs } from '../../../../core/workload/plan/pod-health.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { kubectl, objectArguments, patchCommand, plainKubectl, type Command } from '../command.ts';
 import type { Step } from '../reason.ts';

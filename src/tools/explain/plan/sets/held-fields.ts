@@ -4,8 +4,8 @@ import { changedFields, type FieldChange } from '../../../../core/api/meta/chang
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { withDefaults, decodeErrorOf } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
+import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
-import { retentionPolicy } from '../../../../statefulset/controller/plan/retention.ts';
 import type { ClusterFacts } from '../facts.ts';
 
 const read = withDefaults({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION });

@@ -2,10 +2,9 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { isInUpdateRange, revisionForNewPod } from '../../../../core/api/ordinal/update-reach.ts';
 import { storageMatches } from '../../../../statefulset/controller/plan/claims.ts';
-import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { revisionForNewPod } from '../../../../statefulset/controller/plan/new-pod.ts';
-import { isInUpdateRange } from '../../../../statefulset/controller/plan/rollout/reach.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { patchCommand, objectArguments } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';

@@ -4,10 +4,11 @@
 import { requiredObjects } from '../../../../core/api/core/pod/required-objects.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../../../../core/api/meta/object.ts';
-import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { revisionForNewPod } from '../../../../statefulset/controller/plan/new-pod.ts';
-import { plan } from '../../../../statefulset/controller/plan/plan.ts';
-import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { revisionForNewPod } from '../../../../core/api/ordinal/update-reach.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
+import { outlookOf } from '../../../../statefulset/controller/plan/outlook.ts';
+import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
@@ -88,38 +89,18 @@ export function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean 
   return revisionOf(pod) !== nameOf(revisionForNewPod(set, ordinalOf(pod), revisions));
 }
 
-/** Caches the waiting updates of each snapshot, because a set may have a thousand broken pods. */
-const heldUpdates = new WeakMap<Snapshot, readonly Wait[]>();
-const nextSnapshots = new WeakMap<Snapshot, Snapshot>();
-
 /** Whether the broken pod's update waits for that same pod to be ready, which is a deadlock. */
 function holdsItself(pod: Pod, snapshot: Snapshot): boolean {
-  const object = podWaitKey(nameOf(pod));
-  const ordinal = ordinalOf(pod);
-  const held =
-    heldUpdates.get(snapshot) ??
-    plan(snapshot).waits.filter(({ gate }) => gate === 'ScalingFirst' || isUpdateGate(gate));
-  heldUpdates.set(snapshot, held);
-  return held.some(
-    ({ gate, waitsFor, ordinals }) =>
-      // `ScalingFirst` waits for all members, and the other gates for a specific one.
-      (gate === 'ScalingFirst' || waitsFor.object === object) &&
-      ordinals !== undefined &&
-      ordinals.first <= ordinal &&
-      ordinal <= ordinals.last,
-  );
+  const { gate, waitsFor } = outlookOf(snapshot, ordinalOf(pod)).wait ?? {};
+  // `ScalingFirst` waits for all members, and the other gates for a specific one.
+  if (gate === 'ScalingFirst') return true;
+  const isOfUpdate = gate === 'UpdateOrder' || gate === 'UpdateBudget';
+  return isOfUpdate && waitsFor?.object === podWaitKey(nameOf(pod));
 }
 
-const isUpdateGate = (gate: string) => gate === 'UpdateOrder' || gate === 'UpdateBudget';
-
-/** The set after its template was changed once more. */
-function withNextTemplate(snapshot: Snapshot): Snapshot {
-  const known = nextSnapshots.get(snapshot);
-  if (known) return known;
+/** The set after its template was changed once more. A set may have a thousand broken pods. */
+const withNextTemplate = memoized((snapshot: Snapshot): Snapshot => {
   const { revisions } = snapshot;
   const metadata = { ...revisions.update.metadata, name: `${nameOf(revisions.update)}-next` };
-  const update = { ...revisions.update, metadata };
-  const next = { ...snapshot, revisions: { ...revisions, update } };
-  nextSnapshots.set(snapshot, next);
-  return next;
-}
+  return { ...snapshot, revisions: { ...revisions, update: { ...revisions.update, metadata } } };
+});

@@ -4,8 +4,8 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { ordinalOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { kubectl, type Command } from '../command.ts';
 
 export interface Restart {

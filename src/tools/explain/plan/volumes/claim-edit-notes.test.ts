@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { LABEL } from '../../../../core/api/ordinal/claim-fields.ts';
 import { buildSet } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
-import { LABEL } from '../../../../statefulset/controller/plan/volumes/claim-fields.ts';
 import { buildFacts, warningAbout } from '../facts.fixture.ts';
 import {
   notesOnAttributesClasses,

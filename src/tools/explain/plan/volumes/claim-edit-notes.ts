@@ -5,13 +5,6 @@ import { fieldPath } from '../../../../core/api/meta/field-errors.ts';
 import { validateLabels } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, isObserved, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
-import { quotedCommand } from '../../../../core/base/pure/command.ts';
-import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
-import {
-  claimEditsOf,
-  type ClaimEdit,
-} from '../../../../statefulset/controller/plan/volumes/claim-edits.ts';
 import {
   ATTRIBUTES_CLASS,
   dangerOf,
@@ -20,7 +13,14 @@ import {
   metadataKeyOf,
   SIZE,
   STORAGE_CLASS,
-} from '../../../../statefulset/controller/plan/volumes/claim-fields.ts';
+} from '../../../../core/api/ordinal/claim-fields.ts';
+import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
+import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
+import {
+  claimEditsOf,
+  type ClaimEdit,
+} from '../../../../statefulset/controller/plan/volumes/claim-edits.ts';
 import {
   CLAIM_EDIT_REFUSED,
   claimWritesOf,

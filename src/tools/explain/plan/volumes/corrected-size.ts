@@ -1,5 +1,10 @@
 // Explains a PVC whose expansion was refused, and whose claim template has been corrected since.
 // The controller never lowers a request, so the user has to.
+import {
+  statusCapacityOf,
+  isSmallerSize,
+  requestedSizeOf,
+} from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
@@ -7,11 +12,6 @@ import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { capacityOf as bytesOf } from '../../../../core/api/storage/volume-usage.ts';
-import {
-  statusCapacityOf,
-  isSmallerSize,
-  requestedSizeOf,
-} from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
 import { resizeCommand } from '../command.ts';
 import { newestWarning, type ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';

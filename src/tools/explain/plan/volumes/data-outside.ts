@@ -1,8 +1,8 @@
 // The warning of `why` for a database that keeps its files outside its PVC.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { locationText } from '../../../catalog/plan/data/data-outside.ts';
+import { locationText, mountAdvice } from '../../../catalog/plan/data/data-outside.ts';
 import { actionsOn } from '../../../stops/plan/finding-states.ts';
-import { correctionOf } from '../../../stops/plan/lost-data.ts';
+import { correctionOf, hasFilesToLose } from '../../../stops/plan/lost-data.ts';
 import type { ClusterFacts } from '../facts.ts';
 
 export function notesOnDataOutside(pods: readonly Pod[], facts: ClusterFacts): string[] {
@@ -10,7 +10,10 @@ export function notesOnDataOutside(pods: readonly Pod[], facts: ClusterFacts): s
     .filter((finding) => pods.includes(finding.pod) && actionsOn(finding).why === 'warn')
     .map(({ outside }) => {
       const loss = outside.isCertain ? 'is lost' : 'is probably lost';
-      return `warning: the data ${loss} with its pod, because ${locationText(outside)}. To keep it, ${correctionOf(outside)}`;
+      // The new mount replaces all pods, so one with files is enough to need a dump.
+      const hasFiles = pods.some((pod) => hasFilesToLose(pod, outside));
+      const advice = hasFiles ? correctionOf(outside) : mountAdvice(outside);
+      return `warning: the data ${loss} with its pod, because ${locationText(outside)}. To keep it, ${advice}`;
     });
   return [...new Set(notes)];
 }

@@ -29,6 +29,7 @@ import { makeReason, type Reason } from '../reason.ts';
 import { explainCorrectedSize, leastRequestOf } from './corrected-size.ts';
 import { isRetained } from './deleted-claims.ts';
 import { pendingResize } from './pending-resize.ts';
+import { explainSkippedScheduler } from './skipped-scheduler.ts';
 import { explainOutdatedClass, isReplaceable, recreationOf } from './unbound-claim-steps.ts';
 import {
   classText,
@@ -92,7 +93,8 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: ClusterFacts): Reas
   if (mayLackProvisioner && (storageClass || !facts.volumes) && lacksVolume(claim, facts))
     return explainNoVolume(claim, facts);
   const selected = claim.metadata.annotations?.[SELECTED_NODE] ?? '';
-  if (waitsForConsumer(storageClass) && selected === '') return undefined;
+  const skipped = explainSkippedScheduler(claim, facts);
+  if (skipped || (waitsForConsumer(storageClass) && selected === '')) return skipped;
   const provisioner = storageClass?.provisioner ?? 'its provisioner';
   if (provisioner === NO_PROVISIONER) return explainNoVolume(claim, facts);
   // A few provisioners support selectors, so a refusal must be known.

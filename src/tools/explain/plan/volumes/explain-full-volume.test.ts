@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { claimUsageIn } from '../../read-claim-usage.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { build, CRASHED, podNamed, textAbout, verdictOn } from '../objects.fixture.ts';
 import { explainFullClaim } from './explain-full-volume.ts';
 
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
@@ -69,4 +71,35 @@ test('no expansion is advised for a volume that shares a full file system', () =
   expect(explainFullClaim(claim, 'it', { ...facts, fills })).toMatchObject([
     { message: expect.stringContaining('shares a file system'), opens: [{ commands: [] }] },
   ]);
+});
+
+test("a full disk under the embedded cluster's volumes is named, although they report free space", () => {
+  const own = build<PersistentVolumeClaim>('PersistentVolumeClaim', 'data', {
+    status: { phase: 'Bound' },
+  });
+  const user = podNamed('db-0', { spec: { volumes } });
+  const volume = [
+    { pvcRef: { namespace: 'shop', name: 'data' }, capacityBytes: 1e9, availableBytes: 1e9 },
+  ];
+  const textFor = (availableBytes: number, isOrdinal: boolean) => {
+    const pods = [{ podRef: { namespace: 'shop', name: 'db-0' }, volume }];
+    const fills = claimUsageIn([{ node: { fs: { availableBytes } }, pods }]);
+    return textAbout(user, { pods: [user], claims: [own], fills, isOrdinal });
+  };
+  expect(textFor(0, true)).toContain('data directory is full');
+  expect(textFor(1e9, true)).not.toContain('full');
+  expect(textFor(0, false)).not.toContain('full');
+});
+
+test('a nearly full volume is expanded if the log says that no space is left', () => {
+  const status = { phase: 'Bound', capacity: { storage: '1G' } };
+  const own = build<PersistentVolumeClaim>('PersistentVolumeClaim', 'data', { status });
+  const user = podNamed('db-0', { spec: { volumes }, status: CRASHED });
+  const logs = new Map([['shop/db-0/c', 'No space left on device']]);
+  const verdictAt = (availableBytes: number) => {
+    const fills = new Map([['shop/data', { capacityBytes: 1e9, availableBytes }]]);
+    return verdictOn(user, { pods: [user], claims: [own], fills, logs });
+  };
+  expect(verdictAt(3e7)).toBe('down: VolumeFull, ContainerCrashes');
+  expect(verdictAt(5e8)).toBe('down: ContainerCrashes');
 });

@@ -1,17 +1,18 @@
 // Explains full volumes, which are identified by their PVCs.
-import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
-import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
-import { classOf } from '../../../../core/api/storage/match-volume.ts';
-import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
-import { parseTime } from '../../../../core/base/pure/time.ts';
-import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 import {
   statusCapacityOf,
   isSmallerSize,
   requestedSizeOf,
-} from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
+} from '../../../../core/api/core/volume/claim-size.ts';
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
+import { FULL_DISK } from '../../../../core/api/storage/full-disk.ts';
+import { classOf } from '../../../../core/api/storage/match-volume.ts';
+import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
+import { parseTime } from '../../../../core/base/pure/time.ts';
+import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 import { kubectl, resizeCommand } from '../command.ts';
 import { logKey, type ClaimUsageStats, type ClusterFacts } from '../facts.ts';
 import { canGrow } from '../forecast/workarounds.ts';
@@ -19,6 +20,7 @@ import { explainBreakage } from '../pods/explain-breakage.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { doubledSize, largerVolumeSteps } from './larger-volume.ts';
 import { pendingResize } from './pending-resize.ts';
+import { spaceAdvice } from './space-advice.ts';
 
 const MIB = 2 ** 20;
 /**
@@ -45,8 +47,23 @@ export function explainFullClaim(
   facts: ClusterFacts,
 ): Reason[] {
   const broken = explainBreakage(claim, what);
+  if (broken.length > 0) return broken;
+  if (facts.isOrdinal && facts.fills?.get(keyOf(claim))?.isNodeFull) {
+    const message = `${what} takes no writes: ${FULL_DISK.message}`;
+    return [makeReason('VolumeFull', { message, opens: FULL_DISK.remedy })];
+  }
+  return explainFill(claim, what, facts).map((reason) => withSpaceAdvice(reason, claim, facts));
+}
+
+function withSpaceAdvice(reason: Reason, claim: PersistentVolumeClaim, facts: ClusterFacts) {
+  const user = facts.pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
+  const how = user && spaceAdvice(user, [nameOf(claim)]);
+  return how ? { ...reason, opens: [...reason.opens, { how, commands: [] }] } : reason;
+}
+
+function explainFill(claim: PersistentVolumeClaim, what: string, facts: ClusterFacts): Reason[] {
   const fill = facts.fills?.get(keyOf(claim));
-  if (broken.length > 0 || !isFull(fill)) return broken;
+  if (!isFull(fill)) return [];
   if (sharesFileSystem(claim, fill)) {
     return [
       makeReason('VolumeFull', {
@@ -115,6 +132,14 @@ export const NO_SPACE = /no space left on device|ENOSPC|disk full|disk is full/i
 
 export const reportsNoSpace = (log: string) => NO_SPACE.test(log);
 
+/** A database removes the file that did not fit, such as a segment of its write-ahead log. */
+const NEARLY_FULL_SHARE = 0.2;
+
+const isNearlyFull = (claim: PersistentVolumeClaim, fill: ClaimUsageStats) =>
+  !sharesFileSystem(claim, fill) &&
+  fill.availableBytes <= fill.capacityBytes * NEARLY_FULL_SHARE &&
+  2 * fill.capacityBytes > parseQuantityToNumber(claim.status?.capacity?.['storage'] ?? '0');
+
 /**
  * A volume that only a crash log shows to be full. Many kubelets measure no volume, and `df` cannot
  * run in a container that has crashed.
@@ -127,15 +152,18 @@ function explainUnmeasuredClaim(pod: Pod, facts: ClusterFacts): Reason[] {
   const said = logs.find(reportsNoSpace);
   const names = said === undefined ? [] : possiblyFullClaims(pod, said, facts);
   const claim = facts.claims?.find((pvc) => names.length === 1 && nameOf(pvc) === names[0]);
-  if (!claim || facts.fills?.has(keyOf(claim))) return [];
+  const fill = claim && facts.fills?.get(keyOf(claim));
+  if (!claim || (fill && !isNearlyFull(claim, fill))) return [];
   if (mayHaveGrownSinceCrash(claim, pod)) {
     const message = `its PVC ${nameOf(claim)} has changed since the last crash, and may have enough space now`;
     return [
       makeReason('VolumeFull', { message, opens: 'wait for the next start', byItself: true }),
     ];
   }
-  const message = `the volume of its PVC ${nameOf(claim)} could not be measured, but the log says that no space is left`;
-  return [withRemedy(claim, { message, cleanUp: 'free up space' }, facts)];
+  const state = fill ? 'is nearly full, and' : 'could not be measured, but';
+  const message = `the volume of its PVC ${nameOf(claim)} ${state} the log says that no space is left`;
+  const reason = withRemedy(claim, { message, cleanUp: 'free up space' }, facts);
+  return [withSpaceAdvice(reason, claim, facts)];
 }
 
 /**

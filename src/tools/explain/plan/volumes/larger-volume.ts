@@ -1,4 +1,9 @@
 // The way to a larger volume for a member that is down, when its full volume cannot be expanded.
+import {
+  statusCapacityOf,
+  isSmallerSize,
+  requestedSizeOf,
+} from '../../../../core/api/core/volume/claim-size.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { helmReleaseOf } from '../../../../core/api/meta/helm-release.ts';
@@ -14,14 +19,9 @@ import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { commandOf } from '../../../../core/base/pure/command.ts';
+import { isFlapping } from '../../../../core/workload/plan/pod-health.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
-import { isFlapping } from '../../../../statefulset/controller/plan/rollout/pod-health.ts';
-import {
-  statusCapacityOf,
-  isSmallerSize,
-  requestedSizeOf,
-} from '../../../../statefulset/controller/plan/volumes/claim-size.ts';
 import { applyCommand, kubectl, objectArguments, patchCommand, retainCommand } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { Step } from '../reason.ts';

@@ -1,10 +1,10 @@
 // Explains a file system that can be expanded only while no pod has it mounted.
+import { isFileSystemResizePending } from '../../../../core/api/core/volume/claim-size.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isControlledBy, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { isFileSystemResizePending } from '../../../../statefulset/controller/plan/volumes/held-growth.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { updatePaceText, restartAdviser, type Restart } from '../sets/restarts.ts';

@@ -2,7 +2,9 @@
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../../../../core/api/meta/object.ts';
+import { recordedTemplateHashOf } from '../../../../core/api/ordinal/claim-marks.ts';
 import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
+import { parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import {
   INCOMPLETE_RESTORE_ANNOTATION,
   RESTORED_FROM,
@@ -14,8 +16,6 @@ import {
   buildClaims,
   OLD_VOLUME_ANNOTATION,
 } from '../../../../statefulset/controller/plan/claims.ts';
-import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
-import { recordedTemplateHashOf } from '../../../../statefulset/controller/plan/volumes/claim-marks.ts';
 import { MIGRATION_SET_ANNOTATION } from '../../../../statefulset/controller/plan/volumes/migration.ts';
 import { applyCommand, kubectl, type Command } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';

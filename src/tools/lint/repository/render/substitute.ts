@@ -1,9 +1,9 @@
 // Flux's substitution of variables such as `${SIZE:=1Gi}`, which has the forms of the shell.
 import { isJsonObject, type Json } from '../../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../../core/api/meta/parse-yaml.ts';
+import { matchesGlob } from '../../../../core/base/pure/globs.ts';
 import { inputError } from '../../render/application-source.ts';
 import { jsonValueAt, jsonText, listAt, mappingAt } from '../fields.ts';
-import { matchesGlob } from '../globs.ts';
 
 /** Undefined for a variable that is not set. `hasDefault` says that the text has a fallback. */
 export type Variables = (name: string, hasDefault: boolean) => string | undefined;

@@ -1,9 +1,9 @@
 // A source of Argo CD that is a folder of manifests.
 import { posix } from 'node:path';
+import { matchesGlob } from '../../../../core/base/pure/globs.ts';
 import { inputError } from '../../render/application-source.ts';
 import { jsonValueAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
-import { matchesGlob } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
 import { withPlaceholdersForEncrypted } from '../unknown-values.ts';
 import { manifestsInFile } from './argo-manifests.ts';

@@ -1,6 +1,7 @@
 // The generators of an ApplicationSet: each produces a list of parameters for its template.
 import { posix } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/api/meta/object.ts';
+import { matchesGlob } from '../../../../core/base/pure/globs.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
 import type { RenderScope } from '../application.ts';
 import {
@@ -14,7 +15,6 @@ import {
   textsAt,
 } from '../fields.ts';
 import { isWithin, pathFrom, type FileTree } from '../git/file-tree.ts';
-import { matchesGlob } from '../globs.ts';
 import { documentsIn } from '../manifest-index.ts';
 import { branchOf } from '../revision.ts';
 import { dataOf } from '../unknown-values.ts';

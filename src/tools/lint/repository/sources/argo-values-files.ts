@@ -1,9 +1,9 @@
 // The files that a Helm source of Argo CD names in `valueFiles` and `fileParameters`.
 import { posix } from 'node:path';
+import { matchesGlob } from '../../../../core/base/pure/globs.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
 import { jsonValueAt, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
-import { matchesGlob } from '../globs.ts';
 import type { AssembledChart } from '../render/assemble-chart.ts';
 import { downloadFile } from '../render/download.ts';
 import { plainValues } from '../render/helm-release.ts';

@@ -1,5 +1,6 @@
 // A Kustomization of Flux: a folder, the changes that its spec makes to it, and its variables.
 import { posix } from 'node:path';
+import ignoreFile from 'ignore';
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { buildError } from '../../render/application-source.ts';
 import { withNamespaces } from '../../render/render-source.ts';
@@ -11,7 +12,6 @@ import {
 } from '../application.ts';
 import { jsonValueAt, cached, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
-import { isIgnored } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
 import {
   editKustomization,
@@ -182,4 +182,10 @@ function isLeftOut(file: string, tree: FileTree, ignore: string | undefined): bo
     verdicts.findLast((verdict) => verdict !== undefined) ??
     names.some((name) => ALWAYS_IGNORED.has(name))
   );
+}
+
+/** `rules` are those of a .gitignore, and `path` starts at its folder. Undefined: no match. */
+function isIgnored(path: string, rules: string): boolean | undefined {
+  const { ignored, unignored } = ignoreFile({ ignorecase: false }).add(rules).test(path);
+  return ignored || unignored ? ignored : undefined;
 }

@@ -1,6 +1,7 @@
 // Reads a helmfile for one environment: its parts, its bases, its values and the helmfiles in it.
 import { posix } from 'node:path';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/api/meta/object.ts';
+import { matchesGlob } from '../../../../core/base/pure/globs.ts';
 import { inputError } from '../../render/application-source.ts';
 import {
   jsonValueAt,
@@ -13,7 +14,6 @@ import {
   textsAt,
 } from '../fields.ts';
 import { pathFrom } from '../git/file-tree.ts';
-import { matchesGlob } from '../globs.ts';
 import { readMapping } from '../render/assemble-chart.ts';
 import { plainValues } from '../render/helm-release.ts';
 import { evaluateHelmfileTemplate } from '../render/helmfile-templates.ts';

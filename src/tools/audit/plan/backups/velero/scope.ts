@@ -6,6 +6,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../../core/api/meta/object.ts';
+import { matchesGlob } from '../../../../../core/base/pure/globs.ts';
 import { fieldOf, listAt, textsAt } from '../../../../lint/plan/effect/fields.ts';
 import type { Volume } from '../../volume.ts';
 
@@ -18,22 +19,12 @@ const CLAIMS = /^(\*|persistentvolumeclaims?|pvc)$/i;
 const BRINGS_CLAIMS = /^(\*|persistentvolumeclaims?|pvc|pods?|po)$/i;
 const VOLUMES = /^(persistentvolumes?|pv)$/i;
 
-/** A name may have wildcards. */
-function matchesName(pattern: string, name: string): boolean {
-  if (!/[*?]/.test(pattern)) return pattern === name;
-  const source = pattern
-    .replaceAll(/[^\w*?-]/g, '\\$&')
-    .replaceAll(/\*+/g, '.*')
-    .replaceAll('?', '.');
-  return new RegExp(`^${source}$`).test(name);
-}
-
 /**
  * Whether the namespace filters of `spec` select the namespace. `spec` is the spec of a Backup or
  * of one of its hooks.
  */
 export function includesNamespace(spec: unknown, namespace: string): boolean {
-  const has = (patterns: string[]) => patterns.some((pattern) => matchesName(pattern, namespace));
+  const has = (patterns: string[]) => patterns.some((pattern) => matchesGlob(namespace, pattern));
   const included = textsAt(spec, 'includedNamespaces');
   return (included.length === 0 || has(included)) && !has(textsAt(spec, 'excludedNamespaces'));
 }

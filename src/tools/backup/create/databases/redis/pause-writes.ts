@@ -36,7 +36,8 @@ export async function pauseWrites(
     }
     if (isSafe) continue;
     warn(
-      `if pod ${nameOf(pod)} is the primary, its replicas may lack its last writes, because its Redis could not be asked or they lag; check that it is the primary again afterwards`,
+      `if pod ${nameOf(pod)} is the primary, its replicas may lack its last writes, because its Redis could not be asked or they lag`,
+      `check that it is the primary again afterwards`,
     );
   }
 }

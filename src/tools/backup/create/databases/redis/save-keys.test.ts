@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { skipWithout } from '../../../../../cluster/node/runtime/needs-tools.fixture.ts';
+import { type Warning, warningLine } from '../../../../../core/base/pure/warning.ts';
 import type { ExecCommand } from '../../../../../core/client/exec.ts';
 import { operationContextOf } from '../../../../../core/volume-copy/operation-context.ts';
 import { UnsavedKeys } from './unsaved-keys.ts';
@@ -78,7 +79,9 @@ async function backUp(layout: Layout) {
     return { ...spawnSync(program!, words, options), exitCode: 0 };
   };
   const warnings: string[] = [];
-  const work = operationContextOf({ warn: (text) => warnings.push(text) });
+  const work = operationContextOf({
+    warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
+  });
   const keys = new UnsavedKeys({ exec } as never, work);
   const volumeMounts = [{ name: 'data', mountPath: join(root, 'data') }];
   const pod = {

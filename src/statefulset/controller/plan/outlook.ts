@@ -1,0 +1,127 @@
+// What the controller is going to do with one member. The tools ask here, instead of repeating a
+// rule of the planner.
+//
+// A running member keeps its old template for the reason in `wait.gate`. Only an OrdinalSet has
+// the gates with a star.
+//
+//   Partition, Paused*, OnDelete  The spec excludes it (update-reach.ts in core/api/ordinal).
+//   ScalingFirst                  An ordered set has a member that is missing, unready or surplus.
+//   UpdateOrder                   A member with an earlier `place` is not updated, available and
+//                                 verified yet, or an updated one crashes (ordinalset-updates.ts).
+//   UpdateBudget                  Too many members are unavailable, whatever their `place`.
+//   GroupTurn*                    Another set of its rollout group is first (rollout/group.ts).
+//   QuorumNeeded*, QuorumOfAll*   Too few members would be left (membership/quorum.ts).
+//   RevisionUnproven*             It is down, and the edit may be faulty (rollout/down-reasons.ts).
+//   LeaderHandsOver*, HookRefused*, MemberResizes*, VolumeMigrates*
+//                                 Its turn has come, but that step has not ended.
+//
+// It has no wait of its own if the whole set waits (SetTerminating and RecreateGateOff in the waits
+// of `plan`), or if the set does not go by the edit: the edit is stalled or was undone
+// (observed-set.ts), or the set is stopped. waits/gates.ts describes each gate.
+//
+// `wait` is right only for a snapshot with the set's PDBs, its rollout group and the options of the
+// controller. `observedSnapshot` has none of them, and the other fields do not need them.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
+import { isStoppedOrStarting } from '../../../core/api/ordinal/any-set.ts';
+import { hasLeft, isLeaving } from '../../../core/api/ordinal/hook-marks.ts';
+import { podNameOf } from '../../../core/api/ordinal/members.ts';
+import { ordinalOf, revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
+import { memoized } from '../../../core/base/pure/memoize.ts';
+import { claimsOfOrdinal } from './claim-changes.ts';
+import { needsMigration } from './claims.ts';
+import { findMembers } from './find-members.ts';
+import { newPodOf } from './ordinalset-members.ts';
+import { withLeaderLast } from './ordinalset-updates.ts';
+import { plan, runningSnapshot } from './plan.ts';
+import { isDeletedWithPod } from './retention.ts';
+import type { Snapshot, Wait } from './snapshot.ts';
+import { volumeReplacementStepOf } from './volumes/replacement.ts';
+import { podWaitKey } from './waits/waits.ts';
+
+/** Each field is computed when it is read, because some take a plan of the whole set. */
+export interface Outlook {
+  /** The pod that the member gets if its present one is deleted now. Undefined if it is removed. */
+  readonly nextPod: Pod | undefined;
+  /** The revision of `nextPod`. */
+  readonly nextRevision: string | undefined;
+  /** Its turn in a full update, from 0. The leader is last. Undefined if it is removed. */
+  readonly place: number | undefined;
+  /** What the member waits for. Undefined if nothing holds back this member in particular. */
+  readonly wait: Wait | undefined;
+  /** What becomes of its PVCs in the end, also if that has to wait for a leader or a hook. */
+  readonly claims: 'kept' | 'deleted' | 'replaced' | 'migrated';
+}
+
+const waitsOf = memoized((snapshot: Snapshot) => plan(snapshot).waits);
+const membersOf = memoized((snapshot: Snapshot) => findMembers(runningSnapshot(snapshot)).members);
+
+const placesOf = memoized((snapshot: Snapshot) => {
+  const order = withLeaderLast(snapshot.set, membersOf(snapshot).toReversed());
+  return new Map(order.map(({ ordinal }, place) => [ordinal, place]));
+});
+
+export function outlookOf(snapshot: Snapshot, ordinal: number): Outlook {
+  return {
+    get nextPod() {
+      return nextPodOf(snapshot, ordinal);
+    },
+    get nextRevision() {
+      const pod = nextPodOf(snapshot, ordinal);
+      return pod && revisionOf(pod);
+    },
+    get place() {
+      return placesOf(snapshot).get(ordinal);
+    },
+    get wait() {
+      return waitOf(snapshot, ordinal);
+    },
+    get claims() {
+      return fateOfClaims(snapshot, ordinal);
+    },
+  };
+}
+
+const podOf = ({ pods }: Snapshot, ordinal: number) =>
+  pods.find((pod) => ordinalOf(pod) === ordinal);
+
+function nextPodOf(snapshot: Snapshot, ordinal: number): Pod | undefined {
+  const { set, pods, revisions } = snapshot;
+  const pod = podOf(snapshot, ordinal);
+  // OS-210: a start brings each member back as it was.
+  if (isStoppedOrStarting(set)) return pod;
+  const without = { ...snapshot, pods: pods.filter((other) => other !== pod) };
+  const found = findMembers(without);
+  const member = found.members.find((candidate) => candidate.ordinal === ordinal);
+  const next = member && newPodOf(without, member, found);
+  if (!next || !pod || revisions.known) return next;
+  // Without the revisions, an earlier template is known only from a pod that has it.
+  const isEarlier = revisionOf(next) !== set.status?.updateRevision || set.status.failedRevision;
+  return isEarlier ? { ...next, spec: pod.spec } : next;
+}
+
+/** A wait that holds the member back comes before the one for its own health. */
+function waitOf(snapshot: Snapshot, ordinal: number): Wait | undefined {
+  const waits = waitsOf(snapshot);
+  const own = podWaitKey(podNameOf(snapshot.set, ordinal));
+  return (
+    waits.find(
+      ({ ordinals }) => ordinals && ordinals.first <= ordinal && ordinal <= ordinals.last,
+    ) ?? waits.find(({ object }) => object === own)
+  );
+}
+
+function fateOfClaims(snapshot: Snapshot, ordinal: number): Outlook['claims'] {
+  const { set } = snapshot;
+  const pod = podOf(snapshot, ordinal);
+  if (pod) {
+    const goesForGood = isLeaving(set, pod) && hasLeft(pod);
+    const owner = { name: nameOf(pod), uid: uidOf(pod), ordinal, goesForGood };
+    const claims = claimsOfOrdinal(snapshot, ordinal);
+    if (claims.some((claim) => isDeletedWithPod(set, claim, owner))) return 'deleted';
+  }
+  const members = membersOf(snapshot);
+  const member = members.find((candidate) => candidate.ordinal === ordinal);
+  if (member && volumeReplacementStepOf(snapshot, member, members)) return 'replaced';
+  return member && needsMigration(runningSnapshot(snapshot), ordinal) ? 'migrated' : 'kept';
+}

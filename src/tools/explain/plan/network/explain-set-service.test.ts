@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import type { StatefulSet } from '../../../../core/api/generated/types.ts';
+import { buildFacts } from '../facts.fixture.ts';
+import { build, CRASHED, podNamed } from '../objects.fixture.ts';
+import { notesOnSetService } from './explain-set-service.ts';
+
+test('a missing governing Service is named beside other reasons, once a member runs', () => {
+  const labels = { app: 'db' };
+  const spec = { serviceName: 'db', selector: { matchLabels: labels }, template: {} };
+  const owner = { ...build<StatefulSet>('StatefulSet', 'db', { spec }), apiVersion: 'apps/v1' };
+  const notesFor = (phase: string, services: string[]) => {
+    const pods = [podNamed('db-0', { owner, labels, phase, status: CRASHED })];
+    const facts = buildFacts({ pods, services: services.map((name) => build('Service', name)) });
+    return notesOnSetService(owner, facts, []);
+  };
+  expect(notesFor('Running', [])).toEqual([expect.stringContaining('Service db does not exist')]);
+  expect(notesFor('Running', ['db'])).toEqual([]);
+  expect(notesFor('Pending', [])).toEqual([]);
+});

@@ -1,0 +1,100 @@
+// In a browser, a user backs up PostgreSQL to MinIO, gets a deleted row back, and cancels a backup
+// that hangs.
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo } from 'node:net';
+import { expect } from 'vitest';
+import { startBrowser, startPage } from '../../bench/support/open-page.mjs';
+import { TestPage } from '../e2e/support/browser.ts';
+import { MEMBER, ROWS, STOCK_DATABASES } from '../rows/stock-databases.ts';
+import { StockSet } from '../rows/stock-set.ts';
+import { startMinio } from '../third-party/minio/minio-server.ts';
+import type { Scenario } from './scenario.ts';
+
+const LOCATION = 's3://bucket/db';
+
+/** A way to the bucket. Once it is `silent`, it swallows everything from the first upload on. */
+async function startRelay(to: string) {
+  const relay = { url: '', isSilent: false, hangs: false, stop: () => void server.close() };
+  const server = createServer((near) => {
+    const far = connect(Number(new URL(to).port), '127.0.0.1');
+    for (const socket of [near, far])
+      socket.on('error', () => {}).on('close', () => (near.destroy(), far.destroy()));
+    far.pipe(near);
+    near.on('data', (bytes: Buffer) => {
+      relay.hangs ||= relay.isSilent && /^(PUT|POST) /.test(bytes.toString('latin1', 0, 5));
+      if (!relay.hangs) far.write(bytes);
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  relay.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return relay;
+}
+
+export const dashboardBackupsScenario: Scenario = {
+  name: 'dashboard-backups',
+  profiles: ['hardened'],
+  needsRealCluster: true,
+  runsAlone: true,
+  withoutController: true,
+  images: ['postgres', 'node'],
+  changing: /^(?!.*PG_VERSION$)/,
+  async run(stage) {
+    const { cluster, namespace, directory, afterwards } = stage;
+    const database = STOCK_DATABASES.postgres;
+    const layout = { layout: 'sound', mountPath: database.directory };
+    const db = new StockSet(
+      { ...layout, database, kind: 'StatefulSet', profile: namespace.profile },
+      stage,
+    );
+    await db.create();
+    const mark = await db.write();
+
+    const minio = await startMinio();
+    const relay = await startRelay(minio.environment['AWS_ENDPOINT_URL'] ?? '');
+    afterwards(() => {
+      relay.stop();
+      return minio.stop();
+    });
+    await minio.put('bucket');
+    const env = {
+      ...process.env,
+      ...minio.environment,
+      AWS_ENDPOINT_URL: relay.url,
+      KUBECONFIG: cluster.api.kubeconfig,
+    };
+    const ui = await startPage(['ui', '-n', namespace.name], { env, cwd: directory });
+    const browser = await startBrowser();
+    try {
+      const at = await TestPage.open(browser, ui.link);
+      await at.go(`StatefulSet/${namespace.name}/db/backups`);
+      await at.act(at.button('Back up'), / backup s3:/, { Destination: LOCATION });
+      await at.endsJob(/has succeeded/);
+
+      await namespace.shell(
+        MEMBER,
+        'psql -h 127.0.0.1 -U postgres -c "delete from ledger where id = 7"',
+      );
+      expect(await db.count(mark)).toBe(ROWS - 1);
+      await at.act(at.button('Restore in place'), / restore s3:.*--in-place/, { confirm: 'db' });
+      await at.endsJob(/has succeeded .*Undo the restore/);
+      expect(await db.count(mark)).toBe(ROWS);
+
+      relay.isSilent = true;
+      await at.act(at.button('Back up'), / backup s3:/);
+      await namespace.until('the upload hangs', () => relay.hangs);
+      await at.page.reload();
+      await at.sees('is running', at.job);
+      await at.button('Cancel', at.job).click();
+      await at.endsJob(/was cancelled/);
+      await namespace.until(
+        'only the member is left',
+        () => namespace.podNames().join() === MEMBER,
+      );
+      expect(await db.count(mark)).toBe(ROWS);
+      expect(at.faults).toEqual([]);
+    } finally {
+      await browser.close();
+      await ui.stop();
+    }
+  },
+};
