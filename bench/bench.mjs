@@ -131,6 +131,7 @@ try {
   runProgram('resting-sets.mjs');
   runProgram('start.mjs', { words: against });
   if (!other) runProgram('start.mjs', { words: ['--only-start', '--against', START_BASELINE] });
+  runProgram('commands.mjs', { words: against });
   runProgram('envtest.mjs');
   runProgram('checkpoint.mjs');
   runProgram('check.mjs');
