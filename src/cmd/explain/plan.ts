@@ -8,6 +8,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { columnsOf, linesText } from '../../core/base/wrap-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
+import { inSharedPhase } from '../../core/client/shared-lists.ts';
 import { isInvalid, lintForPlan } from '../../tools/apply/lint-for-plan.ts';
 import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
@@ -68,7 +69,7 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   for (const { name, reason } of unreadDeclarations(manifests ?? [])) {
     warn(terminalLine(`${name} is not examined: ${reason}`));
   }
-  const cluster = openCluster(flags);
+  const cluster = inSharedPhase(openCluster(flags));
   const { client, namespace } = cluster;
   const writeStep = stepWriter(flags, onlyFileOf(flags.filename));
   const options = { clock: systemClock, namespace, writeStep, foresee: forecastOperatorObjects };

@@ -6,18 +6,28 @@ export async function allOrFirstError<T>(tasks: readonly Promise<T>[]): Promise<
   return await Promise.all(tasks);
 }
 
+/** Works on `lanes` items at a time, and keeps their order. After a failure, no further one starts. */
+export async function mapInLanes<T, R>(
+  items: readonly T[],
+  lanes: number,
+  work: (item: T) => Promise<R>,
+): Promise<R[]> {
+  const results: R[] = [];
+  let next = 0;
+  const lane = async () => {
+    try {
+      for (let at = next++; at < items.length; at = next++) results[at] = await work(items[at]!);
+    } finally {
+      next = items.length;
+    }
+  };
+  await allOrFirstError(Array.from({ length: Math.min(lanes, items.length) }, lane));
+  return results;
+}
+
 /** Each transfer holds several parts of 16 MiB in memory. */
 const TRANSFERS_AT_ONCE = 4;
 
-/** Runs `transfer` for all items, a few at a time. After a failure, no further transfer starts. */
 export async function transferAll<T>(items: readonly T[], transfer: (item: T) => Promise<void>) {
-  const left = [...items];
-  const lane = async () => {
-    try {
-      while (left.length > 0) await transfer(left.shift()!);
-    } finally {
-      left.length = 0;
-    }
-  };
-  await allOrFirstError(Array.from({ length: TRANSFERS_AT_ONCE }, lane));
+  await mapInLanes(items, TRANSFERS_AT_ONCE, transfer);
 }

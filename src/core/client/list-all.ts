@@ -1,10 +1,15 @@
 // Lists a whole collection, page by page.
-import type { KubernetesObject } from '../api/meta/object.ts';
+import type { KubernetesList, KubernetesObject } from '../api/meta/object.ts';
 import { isExpired } from '../api/meta/status-error.ts';
 import type { ListOptions, ListSelection, ResourceClient } from './client.ts';
 
 /** client-go's page size: keeps single replies of big collections small (API-512). */
 const PAGE_SIZE = 500;
+
+type WholeList<T> = { items: T[]; resourceVersion: string };
+
+/** Readers that share a first page (`withSharedLists`) get one array, which they index only once. */
+const completed = new WeakMap<object, WholeList<KubernetesObject>>();
 
 /**
  * Lists all objects of the selection in pages, and returns them with the list's resourceVersion. If
@@ -15,10 +20,20 @@ export async function listAll<T extends KubernetesObject>(
   resources: ResourceClient<T>,
   selection: ListSelection,
   options: ListOptions = {},
-): Promise<{ items: T[]; resourceVersion: string }> {
+): Promise<WholeList<T>> {
   const { resourceVersion, ...rest } = selection;
   const start = resourceVersion === '' || resourceVersion === undefined ? {} : { resourceVersion };
   const first = await resources.list({ ...rest, ...start, limit: PAGE_SIZE }, options);
+  const whole = completed.get(first) ?? (await complete(resources, first, { rest, options }));
+  completed.set(first, whole);
+  return whole as WholeList<T>;
+}
+
+async function complete<T extends KubernetesObject>(
+  resources: ResourceClient<T>,
+  first: KubernetesList<T>,
+  { rest, options }: { rest: ListSelection; options: ListOptions },
+): Promise<WholeList<T>> {
   const items = [...first.items];
   let page = first;
   while (page.metadata.continue) {

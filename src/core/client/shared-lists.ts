@@ -1,10 +1,11 @@
 // Lets a phase that only reads list each collection once, however many sets it examines.
 import { isNotFoundOrForbidden } from '../api/meta/status-error.ts';
 import type { Client } from './client.ts';
+import type { OpenCluster } from './open-cluster.ts';
 
 /**
- * Each list, each `get` and the server's version are requested once, unless the server gives no
- * answer. Never keep the result across a write, or use it for the last check before one.
+ * Each read is requested once, unless the server gives no answer. Never keep the result across a
+ * write, or use it for the last check before one.
  */
 export function withSharedLists(client: Client): Client {
   const replies = new Map<string, Promise<unknown>>();
@@ -17,10 +18,16 @@ export function withSharedLists(client: Client): Client {
   const { transport } = client;
   return {
     transport: {
-      request: (asked) =>
-        asked.path === '/version'
-          ? shared(asked.path, () => transport.request(asked))
-          : transport.request(asked),
+      request(asked) {
+        const { method, path, query, accept, trimItem } = asked;
+        const send = () => transport.request(asked);
+        if (method === 'GET') return (query ?? accept ?? trimItem) ? send() : shared(path, send);
+        // After a dry run has met a conflict, its caller needs the newer object.
+        return send().catch((error: unknown) => {
+          replies.delete(path);
+          throw error;
+        });
+      },
       watch: (asked, handler) => transport.watch(asked, handler),
       close: () => transport.close(),
     },
@@ -41,3 +48,9 @@ export function withSharedLists(client: Client): Client {
     },
   };
 }
+
+/** For a forecast and the rules of `lint` after it, which then judge the same objects. */
+export const inSharedPhase = (cluster: OpenCluster): OpenCluster => ({
+  ...cluster,
+  client: withSharedLists(cluster.client),
+});

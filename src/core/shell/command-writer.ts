@@ -24,11 +24,16 @@ export interface CommandWriter {
 }
 
 export function commandWriter(options: WriterOptions): CommandWriter {
-  const lacksKubectl = () => (options.output ?? 'text') === 'text' && !isInPath('kubectl');
+  // Both look through the PATH, and a report may have thousands of commands.
+  let hasKubectl: boolean | undefined;
+  let ordinal: string[] | undefined;
+  const lacksKubectl = () =>
+    (options.output ?? 'text') === 'text' && !(hasKubectl ??= isInPath('kubectl'));
   const argvOf = (given: Command) => {
     const ours = ordinalEquivalent(given);
     const { program, args } = inCluster(ours && lacksKubectl() ? ours : given, options);
-    return [...(program === 'ordinal' ? programInvocation(process.env) : [program]), ...args];
+    if (program !== 'ordinal') return [program, ...args];
+    return [...(ordinal ??= programInvocation(process.env)), ...args];
   };
   const command = (given: Command): string => {
     const { ordinals, followedBy = [], manifest } = given;

@@ -5,6 +5,7 @@ import { isForbidden } from '../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
+import { inSharedPhase } from '../../core/client/shared-lists.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../explain/forecast.ts';
 import { lintApply } from '../lint/render/lint-in-cluster.ts';
 import { uncheckedText } from '../objects/review-data.ts';
@@ -37,7 +38,7 @@ export async function reviewApply(
   manifests: readonly KubernetesObject[],
   options: Omit<ForecastOptions, 'namespace'>,
 ): Promise<ApplyReview> {
-  const cluster = withRepeatedReads(given, options.clock);
+  const cluster = inSharedPhase(withRepeatedReads(given, options.clock));
   const { client, namespace } = cluster;
   const failures: unknown[] = [];
   const onUnfinished = (error: unknown) => void failures.push(error);

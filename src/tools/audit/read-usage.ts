@@ -2,6 +2,7 @@
 import type { Pod } from '../../core/api/generated/types.ts';
 import { isForbidden } from '../../core/api/meta/status-error.ts';
 import { usageOf, type Usage } from '../../core/api/storage/volume-usage.ts';
+import { mapInLanes } from '../../core/base/all-or-first-error.ts';
 import { sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -33,17 +34,14 @@ export async function readUsage(pods: readonly Pod[], reading: UsageReadContext)
   const waiting = [...new Set(mounting.flatMap(({ spec }) => spec?.nodeName ?? []))];
   const usage = new Map<string, Usage>();
   const failures = new Map<string, unknown>();
-  const work = async () => {
-    for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
-      try {
-        addUsage(await summaryOf(node, reading), usage);
-      } catch (error) {
-        reading.signal.throwIfAborted();
-        failures.set(node, error);
-      }
+  await mapInLanes(waiting, AT_ONCE, async (node) => {
+    try {
+      addUsage(await summaryOf(node, reading), usage);
+    } catch (error) {
+      reading.signal.throwIfAborted();
+      failures.set(node, error);
     }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  });
   if (failures.size === 0) return { usage };
   const { resource, reason } = unreadResourceOf('nodes/proxy', [...failures.values()][0]);
   const nodes = listText([...failures.keys()].sort());

@@ -7,6 +7,7 @@ import { effectiveChanges } from '../../core/api/ordinal/effective-changes.ts';
 import { withoutNullFields } from '../../core/api/ordinal/null-fields.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
+import { mapInLanes } from '../../core/base/all-or-first-error.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
@@ -91,54 +92,28 @@ export interface OperatorForecast {
 export const forecast: typeof forecastAll = (client, manifests, options) =>
   forecastAll(withSharedLists(client), manifests, options);
 
+/** How many objects are read and tried at once, because each waits for two round trips. */
+const TRIED_AT_ONCE = 8;
+
 async function forecastAll(
   client: Client,
   manifests: readonly KubernetesObject[],
   options: ForecastOptions,
 ): Promise<Forecast[]> {
-  const { clock, namespace, writeStep: write = writeStep, foresee } = options;
-  const kinds = new KindFinder(client);
+  if (manifests.length === 0) return [];
+  const { writeStep: write = writeStep } = options;
   const forecasts: Forecast[] = [];
   const stored: (KubernetesObject | undefined)[] = [];
   const changedConfigs = new Map<Forecast, readonly ConfigKey[]>();
-  for (const manifest of manifests) {
-    const kind = await kinds.find(manifest);
-    const known = { object: `${manifest.kind}/${nameOf(manifest)}` };
-    if (kind) {
-      const place = kind.namespaced ? { namespace: namespaceOf(manifest) || namespace } : {};
-      const target = {
-        client,
-        kind,
-        ...place,
-        clock,
-        write,
-        foresee,
-        applied: options.appliedOf?.(manifest),
-        given: options.given,
-        isOnServer: options.isOnServer,
-        manifests,
-        pruned: options.pruned,
-        onUnfinished: options.onUnfinished,
-        hasNewSchema: hasNewSchema(manifest, kind, forecasts),
-      };
-      const { sets = [], configKeys, wanted, ...alone } = await forecastOne(manifest, target);
-      const own = afterEarlier(alone, forecasts);
-      const ofOperator = { ...options, ...place, isOnServer: false };
-      const ofSets =
-        (await forecastAll(client, sets, ofOperator).catch(options.onUnfinished)) ?? [];
-      const written = { ...known, ...place, ...own, ...writeNotes(own, write) };
-      if (configKeys) changedConfigs.set(written, configKeys);
-      stored[forecasts.length] = wanted;
-      forecasts.push(written, ...ofSets.filter(({ change }) => change !== 'none'));
-      continue;
-    }
-    const served = await kinds.kindsIn(manifest.apiVersion);
-    const refusal = unservedKindMessage(manifest, { served, manifests });
-    const untried = `the API server does not serve ${manifest.kind} in ${manifest.apiVersion} yet`;
-    const verdict = refusal
-      ? ({ change: 'refused', refusal } as const)
-      : ({ change: 'create', untried } as const);
-    forecasts.push({ ...known, ...verdict, fields: [] });
+  for (const { known, own } of await forecastEach(client, manifests, options)) {
+    const { sets = [], configKeys, wanted, ...alone } = own;
+    const settled = afterEarlier(alone, forecasts);
+    const ofOperator = { ...options, ...known, isOnServer: false };
+    const ofSets = (await forecastAll(client, sets, ofOperator).catch(options.onUnfinished)) ?? [];
+    const written = { ...known, ...settled, ...writeNotes(settled, write) };
+    if (configKeys) changedConfigs.set(written, configKeys);
+    stored[forecasts.length] = wanted;
+    forecasts.push(written, ...ofSets.filter(({ change }) => change !== 'none'));
   }
   const { pruned = [] } = options;
   const warned = await withRestartWarnings(forecasts, changedConfigs, { client, write, pruned });
@@ -149,23 +124,56 @@ async function forecastAll(
   );
 }
 
-/** Whether the manifests change the object's CRD, which the dry run cannot take into account. */
-function hasNewSchema(
-  { apiVersion }: KubernetesObject,
-  kind: ServedKind,
-  earlier: readonly Forecast[],
+/** Forecasts each object by itself. CRDs come first, as in an apply. */
+async function forecastEach(
+  client: Client,
+  manifests: readonly KubernetesObject[],
+  options: ForecastOptions,
 ) {
-  const crd = `CustomResourceDefinition/${kind.name}.${apiVersion.split('/')[0]}`;
-  return earlier.some(({ object, change }) => object === crd && change === 'update');
+  const { namespace, writeStep: write = writeStep } = options;
+  const kinds = new KindFinder(client);
+  const changedCrds = new Set<string>();
+  const tryOne = async (manifest: KubernetesObject): Promise<SingleForecast> => {
+    const kind = await kinds.find(manifest);
+    const object = `${manifest.kind}/${nameOf(manifest)}`;
+    if (!kind) {
+      const served = await kinds.kindsIn(manifest.apiVersion);
+      const refusal = unservedKindMessage(manifest, { served, manifests });
+      const untried = `the API server does not serve ${manifest.kind} in ${manifest.apiVersion} yet`;
+      const verdict = refusal
+        ? ({ change: 'refused', refusal } as const)
+        : ({ change: 'create', untried } as const);
+      return { known: { object }, own: { ...verdict, fields: [] } };
+    }
+    const place = kind.namespaced ? namespaceOf(manifest) || namespace : undefined;
+    const hasNewSchema = changedCrds.has(`${kind.name}.${manifest.apiVersion.split('/')[0]}`);
+    const applied = options.appliedOf?.(manifest);
+    const target = { ...options, client, kind, write, manifests, applied, hasNewSchema };
+    const own = await forecastOne(manifest, { ...target, namespace: place });
+    if (isCrd(manifest) && own.change === 'update') changedCrds.add(nameOf(manifest));
+    return { known: { object, ...(place !== undefined && { namespace: place }) }, own };
+  };
+  const crds = manifests.filter(isCrd);
+  const ofCrds = await mapInLanes(crds, TRIED_AT_ONCE, tryOne);
+  return mapInLanes(
+    manifests,
+    TRIED_AT_ONCE,
+    async (manifest) => ofCrds[crds.indexOf(manifest)] ?? (await tryOne(manifest)),
+  );
 }
+
+const isCrd = ({ kind }: KubernetesObject) => kind === 'CustomResourceDefinition';
 
 /** Drops a refusal whose only cause is that an earlier object of the manifests is still missing. */
 function afterEarlier(own: Omit<Forecast, 'object'>, earlier: readonly Forecast[]) {
   const { refusal = '', ...rest } = own;
   const [, quoted, ofPriority] = MISSING.exec(refusal) ?? [];
-  const needed = earlier.find(
-    ({ object, change }) => change === 'create' && object.split('/')[1] === (quoted ?? ofPriority),
-  );
+  const needed =
+    (quoted ?? ofPriority) &&
+    earlier.find(
+      ({ object, change }) =>
+        change === 'create' && object.split('/')[1] === (quoted ?? ofPriority),
+    );
   if (!needed || own.fields.length > 0) return own;
   const untried = `${needed.object.toLowerCase()} does not exist yet`;
   return { ...rest, change: 'create', untried } as const;
@@ -174,21 +182,21 @@ function afterEarlier(own: Omit<Forecast, 'object'>, earlier: readonly Forecast[
 const MISSING =
   /(?:serviceaccount|RuntimeClass|roles?\S*) "([^"]+)" not found|no PriorityClass with name (\S+)/;
 
-interface Target {
+interface Target extends Omit<ForecastOptions, 'namespace'> {
   readonly client: Client;
   readonly kind: ServedKind;
-  /** Absent for cluster-scoped objects. */
-  readonly namespace?: string;
-  readonly clock: Clock;
+  /** Undefined for cluster-scoped objects. */
+  readonly namespace: string | undefined;
   readonly write: WriteStep;
-  readonly foresee: ForecastOptions['foresee'];
   readonly applied: KubernetesObject | undefined;
-  readonly given: ForecastOptions['given'];
-  readonly isOnServer: boolean | undefined;
   readonly manifests: readonly KubernetesObject[];
-  readonly pruned: ForecastOptions['pruned'];
-  readonly onUnfinished: ForecastOptions['onUnfinished'];
+  /** The manifests change the object's CRD, which the dry run cannot take into account. */
   readonly hasNewSchema: boolean;
+}
+
+interface SingleForecast {
+  readonly known: Pick<Forecast, 'object' | 'namespace'>;
+  readonly own: OwnForecast;
 }
 
 interface OwnForecast extends Omit<Forecast, 'object' | 'namespace'> {

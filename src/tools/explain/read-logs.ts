@@ -2,6 +2,7 @@
 // that do not become ready.
 import type { ContainerStatus, Pod } from '../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { memoizedPair } from '../../core/base/pure/memoize.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import { redact, redactLabelledSecrets, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
@@ -43,22 +44,23 @@ export async function readCrashLogs(
   { isWanted = () => false, withUnready = false }: LogChoice = {},
 ): Promise<ReadonlyMap<string, string>> {
   const seen = new Map<string, number>();
-  const ranked = pods
-    .flatMap((pod) => crashesOf(pod, withUnready))
-    .map((crash) => {
-      const owner = controllerOf(crash.pod)?.uid ?? uidOf(crash.pod);
-      const earlier = seen.get(owner) ?? 0;
-      seen.set(owner, earlier + 1);
-      const rank =
-        earlier + (isWanted(crash.pod) ? 0 : LOGS_MAX) + Number(isRunningReady(crash.pod));
-      return { ...crash, rank };
-    });
+  const ranked = crashesAmong(pods, withUnready).map((crash) => {
+    const owner = controllerOf(crash.pod)?.uid ?? uidOf(crash.pod);
+    const earlier = seen.get(owner) ?? 0;
+    seen.set(owner, earlier + 1);
+    const rank = earlier + (isWanted(crash.pod) ? 0 : LOGS_MAX) + Number(isRunningReady(crash.pod));
+    return { ...crash, rank };
+  });
   const crashes = ranked.toSorted((left, right) => left.rank - right.rank).slice(0, LOGS_MAX);
   const texts = await Promise.all(crashes.map((crash) => readLog(client, crash)));
   return new Map(
     crashes.map(({ pod, container }, index) => [logKey(pod, container), texts[index] ?? '']),
   );
 }
+
+const crashesAmong = memoizedPair((pods: readonly Pod[], withUnready: boolean) =>
+  pods.flatMap((pod) => crashesOf(pod, withUnready)),
+);
 
 function crashesOf(pod: Pod, withUnready: boolean): Crash[] {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};

@@ -5,8 +5,9 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { configMaps, secrets } from '../../core/api/resources.ts';
+import { mapInLanes } from '../../core/base/all-or-first-error.ts';
 import type { Client } from '../../core/client/client.ts';
-import { neededObjectKey, type NeededObject } from './plan/facts.ts';
+import { withName, neededObjectKey, type NeededObject } from './plan/facts.ts';
 import { unlessForbidden } from './read-facts.ts';
 
 /** How many requests run at once, because a cluster may have thousands of these objects. */
@@ -26,25 +27,21 @@ export async function readNeededObjects(
 ) {
   const exists = new Map<string, boolean>();
   const keys = new Map<string, readonly string[]>();
-  const queue = new Map(objects.map((object) => [neededObjectKey(object), object])).entries();
+  const queue = new Map(objects.map((object) => [neededObjectKey(object), object]));
   const named = new Set(objects.filter((object) => object.keys?.length).map(neededObjectKey));
-  const read = async () => {
-    for (const [key, needed] of queue) {
-      const manifest = manifests.find((object) => isNeeded(object, needed));
-      if (manifest || pruned.some((object) => isNeeded(object, needed)))
-        exists.set(key, !!manifest);
-      if (exists.has(key) && !(manifest && named.has(key))) continue;
-      const resource: ResourceDefinition = needed.kind === 'Secret' ? secrets : configMaps;
-      const name = { namespace: needed.namespace, name: needed.name };
-      await unlessForbidden([], resource, async () => {
-        const found = await client.resource(resource).get(name).catch(ignoring(isNotFound));
-        exists.set(key, (manifest ?? found) !== undefined);
-        // An apply keeps the keys that another writer has added.
-        if (manifest ?? found) keys.set(key, [...keysOf(manifest), ...keysOf(found)]);
-      });
-    }
-  };
-  await Promise.all(Array.from({ length: READERS }, read));
+  await mapInLanes([...queue], READERS, async ([key, needed]) => {
+    const manifest = withName(manifests, needed.name).find((object) => isNeeded(object, needed));
+    if (manifest || pruned.some((object) => isNeeded(object, needed))) exists.set(key, !!manifest);
+    if (exists.has(key) && !(manifest && named.has(key))) return;
+    const resource: ResourceDefinition = needed.kind === 'Secret' ? secrets : configMaps;
+    const name = { namespace: needed.namespace, name: needed.name };
+    await unlessForbidden([], resource, async () => {
+      const found = await client.resource(resource).get(name).catch(ignoring(isNotFound));
+      exists.set(key, (manifest ?? found) !== undefined);
+      // An apply keeps the keys that another writer has added.
+      if (manifest ?? found) keys.set(key, [...keysOf(manifest), ...keysOf(found)]);
+    });
+  });
   return { exists, keys };
 }
 

@@ -27,3 +27,20 @@ export function memoizedPair<K extends object, A, V extends object>(
     return result;
   };
 }
+
+const NONE: readonly never[] = [];
+
+/** Looks up the items with a key, in their order. Each list is indexed once, and must not change. */
+export function indexedBy<T>(keysOf: (item: T) => string | readonly string[]) {
+  const indexOf = memoized((list: readonly T[]) => {
+    const index = new Map<string, T[]>();
+    for (const item of list) {
+      const keys = keysOf(item);
+      for (const key of typeof keys === 'string' ? [keys] : new Set(keys))
+        if (!index.get(key)?.push(item)) index.set(key, [item]);
+    }
+    return index;
+  });
+  return <U extends T>(list: readonly U[] | undefined, key: string) =>
+    ((list && indexOf(list).get(key)) ?? NONE) as readonly U[];
+}

@@ -13,12 +13,14 @@ import {
   isObserved,
   nameOf,
   uidOf,
+  type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { reportedStall, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../../core/api/ordinal/ordinalset-defaults.ts';
 import { validationErrorsOf as faultsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
 import { isMemberOf } from '../../../core/api/ordinal/pod-identity.ts';
+import { indexedBy } from '../../../core/base/pure/memoize.ts';
 import { sortRevisions } from '../../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { lastAcceptedSpec } from './acceptance/last-accepted.ts';
@@ -86,10 +88,17 @@ export function observedSnapshot(
   );
 }
 
+/** Orphans have the empty key. */
+const controlledBy = indexedBy((object: KubernetesObject) => controllerOf(object)?.uid ?? '');
+
+/** What a set may own, without a look at the objects of all other sets. */
+const candidatesOf = <T extends KubernetesObject>(set: AnySet, objects: readonly T[]) =>
+  [...new Set([uidOf(set), ''])].flatMap((owner) => controlledBy(objects, owner));
+
 /** The set's pods, and the orphans that it is about to adopt. */
 export function memberPodsOf(set: AnySet, pods: readonly Pod[]): Pod[] {
   const selector = parsedSelector(set.spec?.selector);
-  return pods.filter((pod) => {
+  return candidatesOf(set, pods).filter((pod) => {
     const owner = controllerOf(pod);
     if (owner) return owner.uid === uidOf(set);
     return selector !== undefined && isMemberOf(set, pod) && matches(selector, pod.metadata.labels);
@@ -107,7 +116,9 @@ export function snapshotRevisionsOf(
     const { currentRevision, updateRevision } = set.status ?? {};
     return { current: named(currentRevision), update: named(updateRevision), collisionCount };
   }
-  const own = sortRevisions(revisions.filter((revision) => isRevisionOf(set, revision)));
+  const own = sortRevisions(
+    candidatesOf(set, revisions).filter((revision) => isRevisionOf(set, revision)),
+  );
   const update = observedRevision(set, own) ?? decidedRevision(set, own, collisionCount);
   const current = currentRevisionOf(set, own, update);
   const failed = failedRevision(set, nameOf(update));

@@ -1,6 +1,7 @@
 // Services with the pods behind them, and why a connection would be refused.
 import type { Pod, Service } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
+import { indexedBy } from '../../../core/base/pure/memoize.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import { explainService } from '../../explain/plan/kinds/explain-service.ts';
@@ -42,25 +43,14 @@ export function serviceRow(service: Service, facts: ClusterFacts, write: WriteSt
 }
 
 /** Pods by `label=value`, indexed once for all Services of a namespace. */
-const indexes = new WeakMap<readonly Pod[], Map<string, Pod[]>>();
-
-function indexOf(pods: readonly Pod[]): Map<string, Pod[]> {
-  const index = new Map<string, Pod[]>();
-  for (const pod of pods.filter((candidate) => !isTerminal(candidate))) {
-    for (const label of Object.entries(pod.metadata.labels ?? {})) {
-      const key = label.join('=');
-      if (!index.get(key)?.push(pod)) index.set(key, [pod]);
-    }
-  }
-  return index;
-}
+const withLabel = indexedBy((pod: Pod) =>
+  isTerminal(pod) ? [] : Object.entries(pod.metadata.labels ?? {}).map((label) => label.join('=')),
+);
 
 export function selectedPods({ spec }: Service, pods: readonly Pod[]): Pod[] {
-  const index = indexes.get(pods) ?? indexOf(pods);
-  indexes.set(pods, index);
   const selector = Object.entries(spec?.selector ?? {});
   const [fewest = []] = selector
-    .map((label) => index.get(label.join('=')) ?? [])
+    .map((label) => withLabel(pods, label.join('=')))
     .toSorted((left, right) => left.length - right.length);
   return fewest.filter(({ metadata }) =>
     selector.every(([key, value]) => metadata.labels?.[key] === value),

@@ -23,7 +23,9 @@ import type {
 import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { UnusableSecret } from '../../../core/api/networking/tls-secret.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isClaimOfSet } from '../../../core/api/ordinal/members.ts';
 import type { FileSystem } from '../../../core/api/storage/volume-usage.ts';
+import { indexedBy } from '../../../core/base/pure/memoize.ts';
 import type { EngineOptions } from '../../../statefulset/controller/plan/snapshot.ts';
 import type { PodWithDataOutside } from '../../stops/plan/finding-states.ts';
 
@@ -111,17 +113,19 @@ export function eventTime(event: Event): string {
   return series?.lastObservedTime ?? lastTimestamp ?? first ?? metadata.creationTimestamp ?? '';
 }
 
+/** The events about the objects with a kind and a name, such as `Pod/web-0`. */
+export const eventsAbout = indexedBy(
+  ({ involvedObject: { kind, name } }: Event) => `${kind}/${name}`,
+);
+
 /** The newest event about an object for which `wanted` is true. */
 export function newestEvent(
-  { events = [] }: ClusterFacts,
+  { events }: ClusterFacts,
   object: KubernetesObject,
   wanted: (event: Event) => boolean,
 ): Event | undefined {
-  return events
-    .filter(({ involvedObject }) => involvedObject.kind === object.kind)
-    .filter(({ involvedObject: { uid, name } }) =>
-      uid === undefined ? name === nameOf(object) : uid === uidOf(object),
-    )
+  return eventsAbout(events, `${object.kind}/${nameOf(object)}`)
+    .filter(({ involvedObject: { uid } }) => uid === undefined || uid === uidOf(object))
     .filter(wanted)
     .reduce<Event | undefined>(
       (newest, event) => (newest && eventTime(newest) >= eventTime(event) ? newest : event),
@@ -142,9 +146,21 @@ export function newestWarning(
   );
 }
 
+export const withName = indexedBy<KubernetesObject>(nameOf);
+
 export function findNamed<T extends KubernetesObject>(
   list: readonly T[] | undefined,
   name: string,
 ): T | undefined {
-  return list?.find((object) => nameOf(object) === name);
+  return withName(list, name)[0];
 }
+
+/** The name of a member's PVC ends with that of the set and an ordinal, and both may have dashes. */
+const mayBelongTo = indexedBy((claim: PersistentVolumeClaim) => {
+  const words = nameOf(claim).split('-').slice(1, -1);
+  return words.map((_, start) => words.slice(start).join('-'));
+});
+
+/** The PVCs whose names the set's templates give, also those of removed members. */
+export const claimsOfSet = (set: AnySet, { claims }: Pick<ClusterFacts, 'claims'>) =>
+  mayBelongTo(claims, nameOf(set)).filter((claim) => isClaimOfSet(set, nameOf(claim)));

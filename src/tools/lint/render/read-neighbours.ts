@@ -24,9 +24,13 @@ export async function readNeighbours(
 ): Promise<KubernetesObject[]> {
   const application = applicationOf(objects);
   const found = new Map<string, KubernetesObject>();
+  const known = { objects: new Map(application.objects) };
+  const listed = new Set<string>();
   const add = (object: KubernetesObject | undefined, kind: string) => {
     const typed = object && { ...object, apiVersion: 'v1', kind };
-    if (typed && !application.manifests.has(identityOf(typed))) found.set(identityOf(typed), typed);
+    if (!typed || application.manifests.has(identityOf(typed))) return;
+    found.set(identityOf(typed), typed);
+    known.objects.set(identityOf(typed), typed);
   };
   const unseen = ignoring(isNotFoundOrForbidden);
   for (const workload of application.workloads.values()) {
@@ -41,11 +45,12 @@ export async function readNeighbours(
       if (application.manifests.has(`ConfigMap/${namespace}/${name}`)) continue;
       add(await client.resource(configMaps).get({ namespace, name }).catch(unseen), 'ConfigMap');
     }
-    const known = { objects: new Map([...application.objects, ...found]) };
     const seemsOutside = serversIn(workload, known).some((server) => dataOutsidePvc(server));
     for (const name of seemsOutside ? used.secrets : [])
       add(await client.resource(secrets).get({ namespace, name }).catch(unseen), 'Secret');
     if (!database.members?.standalone || (object as AnySet).spec?.replicas === 1) continue;
+    if (listed.has(namespace)) continue;
+    listed.add(namespace);
     const list = await listAll(client.resource(services), { namespace }).catch(unseen);
     for (const service of list?.items ?? []) add(service, 'Service');
   }

@@ -2,6 +2,7 @@
 // rendered for it.
 import { availableParallelism } from 'node:os';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { mapInLanes } from '../../../core/base/all-or-first-error.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { buildError, inputError } from '../render/application-source.ts';
 import { declaredFields, unreadableApplication, type Application } from './application.ts';
@@ -35,15 +36,8 @@ const SELF_DECLARED_MAX = 100;
  */
 const PARALLEL_MAX = 8;
 
-export async function inParallel<T, R>(items: readonly T[], work: (item: T) => Promise<R>) {
-  const results: R[] = [];
-  const queue = items.entries();
-  const worker = async () => {
-    for (const [index, item] of queue) results[index] = await work(item);
-  };
-  await Promise.all(Array.from({ length: Math.min(availableParallelism(), PARALLEL_MAX) }, worker));
-  return results;
-}
+export const inParallel = <T, R>(items: readonly T[], work: (item: T) => Promise<R>) =>
+  mapInLanes(items, Math.min(availableParallelism(), PARALLEL_MAX), work);
 
 /**
  * Converts an error into the failure of one application, so that the other applications are still

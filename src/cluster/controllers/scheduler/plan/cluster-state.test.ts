@@ -71,3 +71,15 @@ it('SS-875: tracks which pods use a PVC, until they are deleted', () => {
   state.deletePod('shop/p');
   expect(state.isUsedByOther('shop/c', 'shop/q')).toBe(false);
 });
+
+it('has copies that change apart from it', () => {
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }];
+  state.setPod(on(buildPod('p', { requests: { cpu: '1' }, spec: { volumes } }), 'a'));
+  const copy = state.copy();
+  expect(copy.nodes()).toEqual(state.nodes());
+  copy.deletePod('shop/p');
+  expect(copy.nodes()[0]?.pods.size).toBe(0);
+  expect(copy.isUsedByOther('shop/c', 'shop/q')).toBe(false);
+  expect(requested()).toBe(1);
+  expect(state.isUsedByOther('shop/c', 'shop/q')).toBe(true);
+});

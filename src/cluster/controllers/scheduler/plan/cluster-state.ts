@@ -32,6 +32,19 @@ export class ClusterState {
   readonly #avoiding = new Set<string>();
   #snapshot: SchedulerNodeInfo[] | undefined;
 
+  /** A state with the same nodes and placed pods, which changes apart from this one. */
+  copy(): ClusterState {
+    const copy = new ClusterState();
+    for (const [name, { base, pods, requested, controlled }] of this.#nodes) {
+      const sums = { requested: new Map(requested), controlled: new Map(controlled) };
+      copy.#nodes.set(name, { base, pods: new Map(pods), ...sums });
+    }
+    for (const [key, node] of this.#placed) copy.#placed.set(key, node);
+    for (const [claim, users] of this.#claimUsers) copy.#claimUsers.set(claim, new Set(users));
+    for (const key of this.#avoiding) copy.#avoiding.add(key);
+    return copy;
+  }
+
   setNode(node: Node): void {
     this.#entry(nameOf(node)).base = nodeInfoWithoutPods(node);
     this.#snapshot = undefined;

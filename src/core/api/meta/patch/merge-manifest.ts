@@ -21,7 +21,7 @@ export interface MergeOptions {
    * Removes the alternatives that the manifest has not chosen, such as the defaulted
    * `rollingUpdate` when a Deployment's strategy becomes `Recreate`. Server-side apply keeps them.
    */
-  readonly retainsKeys?: boolean;
+  readonly retainsKeys?: boolean | undefined;
 }
 
 interface Field extends MergeOptions {
@@ -38,15 +38,12 @@ export function mergeManifest(versions: Versions<JsonObject>, options: MergeOpti
   return mergeMaps(versions, { ...options, type });
 }
 
-function fieldOf({ type, name: _name, rule: _rule, ...options }: Field, key: string): Field {
-  if (type?.form === 'map') return { ...options, type: type.value };
-  if (type?.form !== 'object') return { ...options, type: undefined };
-  return {
-    ...options,
-    type: builtinTypes.type(type.name)?.fields.get(key)?.type,
-    name: `${type.name}.${key}`,
-    rule: mergeRule(type.name, key),
-  };
+function fieldOf({ type: parent, kind, retainsKeys }: Field, key: string): Field {
+  if (parent?.form !== 'object')
+    return { kind, retainsKeys, type: parent?.form === 'map' ? parent.value : undefined };
+  const type = builtinTypes.type(parent.name)?.fields.get(key)?.type;
+  const rule = mergeRule(parent.name, key);
+  return { kind, retainsKeys, type, name: `${parent.name}.${key}`, rule };
 }
 
 const asMap = (value: Json) => (isJsonObject(value) ? value : {});
@@ -74,7 +71,8 @@ function mergeMaps({ applied, wanted, live }: Versions<JsonObject>, field: Field
   for (const key of Object.keys(applied)) if (!Object.hasOwn(wanted, key)) delete merged[key];
   for (const [key, value] of Object.entries(wanted)) {
     const before = memberOf(applied, key);
-    if (value !== null) {
+    if (typeof value !== 'object') setMember(merged, key, value);
+    else if (value !== null) {
       const inner = { applied: before ?? null, wanted: value, live: memberOf(live, key) ?? null };
       setMember(merged, key, mergeValues(inner, fieldOf(field, key)));
     } else if (field.kind !== undefined || before !== null) {

@@ -7,7 +7,6 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   claimNames,
   desiredOrdinals,
-  isClaimOfSet,
   memberClaimParts,
   ordinalState,
   podNameOf,
@@ -22,7 +21,7 @@ import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/m
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { remoteClaimsOf } from '../../../owners/plan/remote-claims.ts';
 import { fateOfData } from '../../../owners/plan/storage.ts';
-import { findNamed, type ClusterFacts } from '../facts.ts';
+import { claimsOfSet, findNamed, type ClusterFacts } from '../facts.ts';
 import { truncatedListText } from '../reason.ts';
 import { terminatingClaimLosses, terminatingClaimWarnings } from '../volumes/deleted-claims.ts';
 import type { RecoveredRollout } from './simulate-rollout.ts';
@@ -169,7 +168,7 @@ export function possibleLosses(
   { before, wanted }: { before: AnySet | undefined; wanted: AnySet },
   { claims = [], volumes }: ClusterFacts,
 ): ClaimForecast {
-  const own = claims.filter((claim) => isClaimOfSet(wanted, nameOf(claim)));
+  const own = claimsOfSet(wanted, { claims });
   const removal =
     'PVCs may be deleted with their data, because the set has whenScaled: Delete, and it cannot be forecast which members it removes';
   const isRemoved = (ordinal: number) => ordinalState(wanted, ordinal) === 'absent';

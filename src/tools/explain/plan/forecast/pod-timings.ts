@@ -6,7 +6,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { readySinceMs } from '../../../../core/workload/plan/pod-state.ts';
-import { eventTime, findNamed, type ClusterFacts } from '../facts.ts';
+import { eventsAbout, eventTime, findNamed, type ClusterFacts } from '../facts.ts';
 
 /** What a stop may take beyond its grace period, until the next pod is created. */
 const RECREATION_MS = 5000;
@@ -50,9 +50,9 @@ export function timingsOf(
  * the node was down, although other pods may have been unready in between too.
  */
 const isSinceItsStart =
-  ({ nodes = [] }: ClusterFacts) =>
+  ({ nodes }: ClusterFacts) =>
   ({ metadata, spec, status }: Pod) => {
-    const node = nodes.find((candidate) => nameOf(candidate) === spec?.nodeName);
+    const node = findNamed(nodes, spec?.nodeName ?? '');
     const backMs = parseTime(findCondition(node?.status?.conditions, 'Ready')?.lastTransitionTime);
     const hasRestarted = status?.containerStatuses?.some(({ restartCount }) => restartCount > 0);
     return !hasRestarted && (backMs ?? 0) <= (parseTime(metadata.creationTimestamp) ?? 0);
@@ -65,9 +65,8 @@ const isSinceItsStart =
 function stopBefore(pod: Pod, facts: ClusterFacts): number | undefined {
   const { events = [] } = facts;
   const createdMs = parseTime(pod.metadata.creationTimestamp) ?? 0;
-  const ofPredecessors = events.filter(
-    ({ involvedObject: { kind, name, uid } }) =>
-      kind === 'Pod' && name === nameOf(pod) && uid !== pod.metadata.uid,
+  const ofPredecessors = eventsAbout(events, `Pod/${nameOf(pod)}`).filter(
+    ({ involvedObject: { uid } }) => uid !== pod.metadata.uid,
   );
   const killedMs = lastTimeOf(
     ofPredecessors.filter((event) => event.reason === 'Killing' && timeOf(event) <= createdMs),

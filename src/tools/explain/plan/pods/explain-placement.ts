@@ -27,10 +27,11 @@ import {
 } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { isPinnedToMissingNode } from '../../../../core/api/storage/lost-volume.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
+import { indexedBy, memoized } from '../../../../core/base/pure/memoize.ts';
 import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, plainKubectl, whyCommand } from '../command.ts';
-import type { ClusterFacts } from '../facts.ts';
+import { findNamed, type ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { explainClaim } from '../volumes/explain-claim.ts';
 import { volumeRecoveryAdviceOf } from '../volumes/lost-volume.ts';
@@ -91,10 +92,12 @@ function explainExclusive(pod: Pod, { claims = [], pods }: ClusterFacts): Reason
   });
 }
 
+const blockersAmong = memoized((pods: readonly Pod[]) =>
+  pods.filter((pod) => isRestoreBlockerPod(pod) && !isTerminal(pod)),
+);
+
 function explainBlocker(pod: Pod, { pods }: ClusterFacts): Reason | undefined {
-  const blocker = pods.find(
-    (other) => isRestoreBlockerPod(other) && !isTerminal(other) && blockerSelects(other, pod),
-  );
+  const blocker = blockersAmong(pods).find((other) => blockerSelects(other, pod));
   if (!blocker) return undefined;
   return makeReason('RestoreBlocker', {
     message: `\`ordinal restore\` keeps it from starting until its data is complete, with pod ${nameOf(blocker)}`,
@@ -237,13 +240,12 @@ function explainRefusal(
 
 /** The scheduler's view of the cluster, or undefined if a required resource was not read. */
 function viewOf(pod: Pod, facts: ClusterFacts, given?: ClusterState): ClusterView | undefined {
-  const { nodes, allPods, claims = [], volumes, storageClasses } = facts;
+  const { nodes, allPods, claims, volumes, storageClasses } = facts;
   const isOurs = (pod.spec?.schedulerName ?? SCHEDULER_NAME) === SCHEDULER_NAME;
   const needsVolumes = claimNames(pod).length > 0;
   if (!nodes || !allPods || !isOurs) return undefined;
   if (needsVolumes && (!volumes || !storageClasses || !facts.claims)) return undefined;
-  const state = given ?? stateOf(facts, nodes, allPods);
-  const claimByKey = new Map(claims.map((claim) => [keyOf(claim), claim]));
+  const state = given ?? stateOf(allPods)(nodes);
   return {
     nodes: state.nodes(),
     avoiding: state.avoiding(),
@@ -252,10 +254,10 @@ function viewOf(pod: Pod, facts: ClusterFacts, given?: ClusterState): ClusterVie
     namespaceLabels: (name) =>
       name === namespaceOf(pod) ? { 'kubernetes.io/metadata.name': name } : undefined,
     volumes: {
-      claim: (key) => claimByKey.get(key),
-      volume: (name) => volumes?.find((volume) => nameOf(volume) === name),
+      claim: (key) => withKey(claims, key)[0],
+      volume: (name) => findNamed(volumes, name),
       volumesOf: (name) => (volumes ?? []).filter((volume) => classOf(volume) === name),
-      storageClass: (name) => storageClasses?.find((item) => nameOf(item) === name),
+      storageClass: (name) => findNamed(storageClasses, name),
       reservation: () => undefined,
       drivers: () => new Map(),
       isUsedByOther: (claimKey, podKey) => state.isUsedByOther(claimKey, podKey),
@@ -263,14 +265,12 @@ function viewOf(pod: Pod, facts: ClusterFacts, given?: ClusterState): ClusterVie
   };
 }
 
-/** Cached per `ClusterFacts`, because many pods may be pending. */
-const states = new WeakMap<ClusterFacts, ClusterState>();
+const withKey = indexedBy<PersistentVolumeClaim>(keyOf);
 
-function stateOf(facts: ClusterFacts, nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
-  const state = states.get(facts) ?? buildState(nodes, pods);
-  states.set(facts, state);
-  return state;
-}
+/** Built once, because many pods may be pending, and many sets may be forecast. */
+const stateOf = memoized((pods: readonly Pod[]) =>
+  memoized((nodes: readonly Node[]) => buildState(nodes, pods)),
+);
 
 function buildState(nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
   const state = new ClusterState();
@@ -295,8 +295,8 @@ export interface SchedulingSimulator {
 }
 
 export function createSchedulingSimulator(facts: ClusterFacts): SchedulingSimulator {
-  const state = buildState(facts.nodes ?? [], facts.allPods ?? []);
-  const isThere = (name: string) => facts.claims?.some((claim) => nameOf(claim) === name) === true;
+  const state = stateOf(facts.allPods ?? [])(facts.nodes ?? []).copy();
+  const isThere = (name: string) => findNamed(facts.claims, name) !== undefined;
   const place = (pod: Pod, nodeName?: string, on = state): Reason | undefined => {
     const whole = viewOf(pod, facts, on);
     if (!whole) return undefined;

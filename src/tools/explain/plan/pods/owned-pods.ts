@@ -1,6 +1,7 @@
 // Finds a workload's pods and merges their reasons, which pods of one template usually share.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { indexedBy } from '../../../../core/base/pure/memoize.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { reasonAbout, type Reason } from '../reason.ts';
 import { explainPod } from './explain-pod.ts';
@@ -15,23 +16,10 @@ export function workloadKeysOf(facts: ClusterFacts): ReadonlySet<string> {
   return new Set([...sets, ...deployments, ...daemonSets, ...jobs].map(keyOfWorkload));
 }
 
-/** Cached per pod list, which all workloads of a namespace share. */
-const indexes = new WeakMap<readonly Pod[], Map<string, Pod[]>>();
+const ownedBy = indexedBy(owningWorkloadKeyOf);
 
-export function podsOf(workload: KubernetesObject, { pods }: ClusterFacts): readonly Pod[] {
-  let index = indexes.get(pods);
-  if (!index) {
-    index = new Map();
-    indexes.set(pods, index);
-    for (const pod of pods) {
-      const key = owningWorkloadKeyOf(pod);
-      const others = index.get(key);
-      if (others) others.push(pod);
-      else index.set(key, [pod]);
-    }
-  }
-  return index.get(keyOfWorkload(workload)) ?? [];
-}
+export const podsOf = (workload: KubernetesObject, { pods }: ClusterFacts): readonly Pod[] =>
+  ownedBy(pods, keyOfWorkload(workload));
 
 /** Returns each reason once with an example pod. Reasons that need the user's action come first. */
 export function explainPods(pods: readonly Pod[], facts: ClusterFacts): Reason[] {

@@ -5,10 +5,13 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { VOLUME_FOLDER_SHARED } from '../../../../core/api/storage/shared-folder.ts';
+import { indexedBy } from '../../../../core/base/pure/memoize.ts';
 import { eventTime, newestWarning, type ClusterFacts } from '../facts.ts';
 
+const withReason = indexedBy(({ reason = '' }: Event) => reason);
+
 export function warningsOfSharedFolders(object: KubernetesObject, facts: ClusterFacts): string[] {
-  const events = facts.events?.filter(({ reason }) => reason === VOLUME_FOLDER_SHARED) ?? [];
+  const events = withReason(facts.events, VOLUME_FOLDER_SHARED);
   if (events.length === 0) return [];
   return podsBehind(object, facts).flatMap((pod) => {
     const event = newestWarning({ ...facts, events }, pod);

@@ -1,10 +1,10 @@
 // A set as its controller sees it, so that the planner decides here as it would in the cluster.
 import { isFileSystemResizePending } from '../../../../core/api/core/volume/claim-size.ts';
-import type { Pod } from '../../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
+import { memoized } from '../../../../core/base/pure/memoize.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { isCordoned } from '../../../../statefulset/controller/plan/leader/drain.ts';
 import { leaderRecord } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
@@ -14,30 +14,33 @@ import {
 } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { groupKeyOf } from '../../../../statefulset/controller/plan/rollout/group.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
-import type { ClusterFacts } from '../facts.ts';
+import { claimsOfSet, findNamed, type ClusterFacts } from '../facts.ts';
 
 /** The snapshot of the controller's next sync. */
 export function snapshotOf(set: AnySet, facts: ClusterFacts): Snapshot {
   const { nowMs, options, claims = [], nodes } = facts;
-  const byName = new Map(claims.map((claim) => [nameOf(claim), claim]));
   const pods = memberPodsOf(set, facts.pods);
   return {
     set,
     revisions: snapshotRevisionsOf(set, facts),
     pods,
     ...leaderOf(set, pods, nowMs),
-    claim: (name) => byName.get(name),
-    namedClaims: claims.filter((claim) => isClaimOfSet(set, nameOf(claim))),
-    isCordoned: nodes && ((name) => isCordoned(nodes.find((node) => nameOf(node) === name))),
-    budget: facts.budgets?.find((budget) => nameOf(budget) === nameOf(set)),
+    claim: (name) => findNamed(claims, name),
+    namedClaims: claimsOfSet(set, facts),
+    isCordoned: nodes && ((name) => isCordoned(findNamed(nodes, name))),
+    budget: findNamed(facts.budgets, nameOf(set)),
     budgets: facts.budgets,
     group: groupOf(set, facts),
-    heldGrowth: claims.filter(isFileSystemResizePending),
-    endingForMs: endingForMs(facts),
+    heldGrowth: heldGrowthIn(claims),
+    endingForMs: endingForMs(pods, nowMs),
     nowMs,
     options,
   };
 }
+
+const heldGrowthIn = memoized((claims: readonly PersistentVolumeClaim[]) =>
+  claims.filter(isFileSystemResizePending),
+);
 
 function leaderOf(
   set: AnySet,
@@ -54,7 +57,7 @@ function leaderOf(
  * How long each pod has been terminating, estimated from the API. The controller uses its own
  * clock.
  */
-function endingForMs({ pods, nowMs }: ClusterFacts): ReadonlyMap<string, number> {
+function endingForMs(pods: readonly Pod[], nowMs: number): ReadonlyMap<string, number> {
   return new Map(
     pods.flatMap((pod) => {
       const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;

@@ -14,7 +14,6 @@ import {
   SIZE,
   STORAGE_CLASS,
 } from '../../../../core/api/ordinal/claim-fields.ts';
-import { isClaimOfSet } from '../../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
 import {
@@ -25,7 +24,7 @@ import {
   CLAIM_EDIT_REFUSED,
   claimWritesOf,
 } from '../../../../statefulset/controller/plan/volumes/claim-writes.ts';
-import { newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
+import { claimsOfSet, findNamed, newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
 import { truncatedListText } from '../reason.ts';
 
 /** One edited field, and the PVCs that lack the same value of it. */
@@ -55,7 +54,7 @@ const isInvalidLabel = ({ field, value }: Lack) =>
 export function notesOnClaimEdits(set: AnySet, facts: ClusterFacts): string[] {
   const edits = editsOf(set, facts);
   const unreached = lacksOf(set, edits).filter(({ field, value }) => !isPassedOn(field, value));
-  const own = (facts.claims ?? []).filter((claim) => isClaimOfSet(set, nameOf(claim)));
+  const own = claimsOfSet(set, facts);
   return [
     ...unreached.map((lack) => unreachedText(set, lack)),
     ...(isObserved(set) && !set.status?.stop ? notesOnUnwritten(set, edits, facts) : []),
@@ -63,9 +62,9 @@ export function notesOnClaimEdits(set: AnySet, facts: ClusterFacts): string[] {
   ];
 }
 
-function editsOf(set: AnySet, { claims = [] }: ClusterFacts): ClaimEdit[] {
-  const byName = new Map(claims.map((claim) => [nameOf(claim), claim]));
-  return claimEditsOf({ set, claim: (name) => byName.get(name), namedClaims: claims });
+function editsOf(set: AnySet, facts: ClusterFacts): ClaimEdit[] {
+  const claim = (name: string) => findNamed(facts.claims, name);
+  return claimEditsOf({ set, claim, namedClaims: claimsOfSet(set, facts) });
 }
 
 function lacksOf(set: AnySet, edits: readonly ClaimEdit[]): Lack[] {
