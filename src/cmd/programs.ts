@@ -21,7 +21,7 @@ async function ordinal(host: ProgramHost): Promise<void> {
     case 'up':
       return await runCommandLine([(await import('./commands/up.ts')).upCommand()]);
     case 'lint':
-      return await runCommandLine([(await import('./commands/lint.ts')).lintCommand()]);
+      return await runCommandLine([(await import('./commands/lint.ts')).lintCommand(host)]);
     case 'backup':
       return await runCommandLine([
         (await import('./commands/backup.ts')).backupCommand(process.argv.slice(3)),

@@ -1,7 +1,7 @@
 // The requests and file calls of commands, which must not grow faster than their input.
 import { createHook } from 'node:async_hooks';
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -67,9 +67,12 @@ async function requestsFor(count: number) {
 test('plan, apply, backup and restore list no more for ten times the sets', async () => {
   const few = await requestsFor(2);
   const many = await requestsFor(20);
+  const requestsPerSet = { unchanged: 4, changed: 4, backup: 4, restore: 5 };
   for (const command of ['unchanged', 'changed', 'backup', 'restore'] as const) {
     expect(many[command].lists, command).toBe(few[command].lists);
-    expect((many[command].all - few[command].all) / 18, command).toBeLessThanOrEqual(5);
+    expect((many[command].all - few[command].all) / 18, command).toBeLessThanOrEqual(
+      requestsPerSet[command],
+    );
   }
 });
 
@@ -110,4 +113,15 @@ test('V8 compiles the HTTP parser, but does not optimize it', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, [...args, plane.kubeconfig]);
   expect(stdout).toContain('using Liftoff');
   expect(stdout).not.toContain('using TurboFan');
+});
+
+test('a command whose exit code reports a finding keeps its compiled code', async () => {
+  const folder = temporaryFolder();
+  const file = join(folder, 'db.json');
+  writeFileSync(file, JSON.stringify(setOf('a-name-that-is-too-long-'.repeat(3) + 'db', 'app:1')));
+  const env = { ...process.env, XDG_CACHE_HOME: folder };
+  const args = ['bin/ordinal.js', 'lint', '-f', file];
+  const lint = promisify(execFile)(process.execPath, args, { env });
+  await expect(lint).rejects.toMatchObject({ code: 1 });
+  expect(readdirSync(join(folder, 'ordinal'))).toEqual([expect.stringMatching(/^ordinallint-/)]);
 });

@@ -4,7 +4,10 @@ import { readCache } from './directory/cache-directory.ts';
 import { loadChunks } from './program-chunks.ts';
 
 export interface ProgramHost {
-  /** Saves the code cache. Call this after startup, because later code is not time-critical. */
+  /**
+   * Saves the code cache, as the exit code 0 does. A server calls this after startup, and a command
+   * whose exit code reports a finding. A failure would save too little.
+   */
   readonly keepCompiledCode: () => void;
   /**
    * Runs `warmUp` and saves the code that it compiles as the cache of `program`, another program of

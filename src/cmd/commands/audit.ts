@@ -1,9 +1,10 @@
 // Declares the options of `ordinal audit`.
 import { Command, Option } from 'commander';
+import type { ProgramHost } from '../../cluster/host/run-program.ts';
 import { MAX_AGE_HOURS } from '../../tools/audit/plan/max-age.ts';
 import { duration, KUBECONFIG_HELP, nonEmpty } from '../options.ts';
 
-export function auditCommand(): Command {
+export function auditCommand(host?: ProgramHost): Command {
   return new Command('audit')
     .description('show which data in a cluster is at risk, and change nothing')
     .option('--kubeconfig <file>', KUBECONFIG_HELP)
@@ -34,6 +35,7 @@ export function auditCommand(): Command {
     .action(async (_: unknown, command: Command) => {
       const { audit } = await import('../audit.ts');
       const exitCode = await audit(command);
+      if (exitCode === 1) host?.keepCompiledCode();
       process.stdout.write('', () => process.exit(exitCode));
     });
 }

@@ -1,10 +1,11 @@
 // Declares the options of `ordinal lint`.
 import { Command, Option } from 'commander';
+import type { ProgramHost } from '../../cluster/host/run-program.ts';
 import { addApplicationOptions } from '../application-options.ts';
 import { nonEmpty } from '../options.ts';
 import { addRepositoryOptions } from '../repository-options.ts';
 
-export function lintCommand(): Command {
+export function lintCommand(host?: ProgramHost): Command {
   const command = new Command('lint')
     .description('find out from manifests alone whether a change or an upgrade endangers data')
     .argument('[path...]', 'with --since: examine only the applications that have files there');
@@ -30,6 +31,7 @@ export function lintCommand(): Command {
     .action(async () => {
       const { lint } = await import('../lint/lint.ts');
       const exitCode = await lint(command);
+      if (exitCode === 1) host?.keepCompiledCode();
       process.stdout.write('', () => process.exit(exitCode));
     });
 }

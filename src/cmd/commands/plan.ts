@@ -1,9 +1,10 @@
 // Declares the arguments and options of `ordinal plan`.
 import { Command } from 'commander';
+import type { ProgramHost } from '../../cluster/host/run-program.ts';
 import { addChartOptions } from '../application-options.ts';
 import { addClusterOptions, formatOption, nonEmpty } from '../options.ts';
 
-export function planCommand(): Command {
+export function planCommand(host?: ProgramHost): Command {
   const command = new Command('plan').description(
     'preview what applying manifests would do to sets and their data',
   );
@@ -25,6 +26,8 @@ export function planCommand(): Command {
     )
     .action(async () => {
       const { runPlan } = await import('../explain/plan.ts');
-      process.exit(await runPlan(command));
+      const exitCode = await runPlan(command);
+      if (exitCode === 2) host?.keepCompiledCode();
+      process.exit(exitCode);
     });
 }
