@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { brotliDecompressSync } from 'node:zlib';
 import { row } from './support/measures.mjs';
 
 const FILES = Number(process.argv[2] ?? 200_000);
@@ -30,14 +31,18 @@ function frameOf(message) {
   return Buffer.concat([head, text]);
 }
 
-/** The messages of the receiver, which carry no bytes. */
+/** The messages of the receiver, which come in bundles. */
 async function* messagesOf(stream) {
   let rest = Buffer.alloc(0);
   for await (const piece of stream) {
     rest = Buffer.concat([rest, piece]);
-    while (rest.length >= HEAD_BYTES && rest.length >= HEAD_BYTES + rest.readUInt32BE(0)) {
-      const end = HEAD_BYTES + rest.readUInt32BE(0);
-      yield JSON.parse(rest.toString('utf8', HEAD_BYTES, end));
+    while (rest.length >= HEAD_BYTES) {
+      const textEnd = HEAD_BYTES + rest.readUInt32BE(0);
+      const end = textEnd + rest.readUInt32BE(4);
+      if (rest.length < end) break;
+      const message = JSON.parse(rest.toString('utf8', HEAD_BYTES, textEnd));
+      if (message.op !== 'bundle') yield message;
+      else yield* messagesOf([brotliDecompressSync(rest.subarray(textEnd, end))]);
       rest = rest.subarray(end);
     }
   }

@@ -11,7 +11,7 @@ import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { assert } from '../../core/base/pure/assert.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import { encodeFrame, readFrames, type PassResult } from '../../core/volume-copy/agent/frames.ts';
+import { frameWriter, readFrames, type PassResult } from '../../core/volume-copy/agent/frames.ts';
 import { examineVolumeAt } from '../../core/volume-copy/examine-volume.ts';
 import {
   createHelper,
@@ -242,6 +242,7 @@ function connect(
   // The next pass gets this error.
   broken.catch(() => {});
   const frames = readFrames(answers);
+  const tellSender = frameWriter(into(toSender));
   /** Forwards the receiver's file listing to the sender, until another kind of message arrives. */
   const answer = async (): Promise<PassResult | undefined> => {
     for (;;) {
@@ -249,14 +250,14 @@ function connect(
       const message = next.done ? undefined : next.value.message;
       if (message?.op === 'end') return message.result;
       if (!message || message.op === 'ready') return undefined;
-      await into(toSender)(encodeFrame(message));
+      await tellSender(message);
     }
   };
   const ready = answer();
   ready.catch(() => {});
   const pass = async (isLast: boolean) => {
     await ready;
-    toSender.write(encodeFrame({ op: 'pass', isLast }));
+    await tellSender({ op: 'pass', isLast });
     return (await answer()) ?? (await broken);
   };
   return async (isLast) => await silence.during(Promise.race([pass(isLast), broken]));

@@ -1,6 +1,7 @@
 // Files are compared block by block, by hashes: only blocks that differ are sent.
 import { createCipheriv, randomBytes } from 'node:crypto';
-import { constants, lstatSync, openSync, readSync } from 'node:fs';
+import { constants, lstatSync, openSync, readSync, type PathLike } from 'node:fs';
+import type { Entry } from './frames.ts';
 import { SAFE_READ_FLAGS } from './volumes.ts';
 
 /**
@@ -16,7 +17,8 @@ declare const WebAssembly: {
 
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
-export const isEmpty = (bytes: Buffer) => bytes.equals(ZEROS.subarray(0, bytes.length));
+export const isEmpty = (bytes: Buffer) =>
+  !bytes[0] && bytes.equals(ZEROS.subarray(0, bytes.length));
 
 export const newHashKey = () => randomBytes(16);
 
@@ -35,8 +37,8 @@ export function hashOf(block: Buffer, key: Buffer): string {
 /**
  * Block devices bypass the page cache, which may be stale after the application's direct writes.
  */
-export function openToRead(place: Buffer): number {
-  const direct = lstatSync(place).isBlockDevice() ? constants.O_DIRECT : 0;
+export function openToRead(place: PathLike, { type }: Entry): number {
+  const direct = type === 'raw' && lstatSync(place).isBlockDevice() ? constants.O_DIRECT : 0;
   return openSync(place, SAFE_READ_FLAGS | direct);
 }
 

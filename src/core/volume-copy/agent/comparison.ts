@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { STORAGE_ENTRIES } from '../../volume-guard/plan/storage-entries.ts';
 import type { Entry } from './frames.ts';
-import { scan, scanOrder, type ScannedEntry } from './scan.ts';
+import { scan, scanOrder, type ScannedEntry, type ScannedPath } from './scan.ts';
 import { joinSorted, Spool } from './spool.ts';
 import { absolutePathOf } from './volumes.ts';
 
@@ -22,7 +22,7 @@ export interface ComparisonRow {
   readonly path: string;
   readonly sent?: SentEntry | undefined;
   /** The sender's entry for the path. Present only if the path still has to be sent. */
-  readonly found?: Omit<ScannedEntry, 'path'> | undefined;
+  readonly found?: ScannedEntry | undefined;
   /** When the file's current stamp was first seen. */
   readonly sinceMs?: number | undefined;
 }
@@ -42,6 +42,8 @@ export interface Comparison {
    * changes.
    */
   readonly stamps: string;
+  /** True if the receiver is known to have exactly these files already. */
+  readonly isInSync: boolean;
 }
 
 /**
@@ -55,13 +57,13 @@ const RENAMES_MAX = 50_000;
  * Lists the files to copy. Sockets are skipped, because the program that listens on one recreates
  * it.
  */
-function* copiedFiles(base: string): Generator<ScannedEntry, void> {
-  for (const found of scan(base)) if (found.type !== 'socket') yield found;
+function* copiedFiles(base: string): Generator<ScannedPath, void> {
+  for (const entry of scan(base)) if (entry.found.type !== 'socket') yield entry;
 }
 
 export function fileStampsDigest(base: string): string {
   const stamps = createHash('sha256');
-  for (const { path, stamp } of copiedFiles(base)) stamps.update(`${path}\0${stamp}\0`);
+  for (const { path, found } of copiedFiles(base)) stamps.update(`${path}\0${found.stamp}\0`);
   return stamps.digest('hex');
 }
 
@@ -75,10 +77,11 @@ export function compare(
   const stamps = createHash('sha256');
   const oldNames = new Map<string, [string, SentEntry]>();
   const newNames = new Map<string, string>();
+  let isInSync = true;
   const isWorthRenaming = ({ type, size }: Entry) => type === 'file' && size >= RENAMED_BYTES_MIN;
   for (const [entry, row] of joinSorted([copiedFiles(base), before.drain()], scanOrder)) {
     const sent = row?.sent;
-    const isSameFile = entry?.type === 'file' && entry.inode === sent?.inode;
+    const isSameFile = entry?.found.type === 'file' && entry.found.inode === sent?.inode;
     if (row && sent?.inode && !isSameFile && isWorthRenaming(sent) && oldNames.size < RENAMES_MAX) {
       oldNames.set(sent.inode, [row.path, sent]);
     }
@@ -89,14 +92,16 @@ export function compare(
       const isOfStorage =
         STORAGE_ENTRIES.includes(top[1] ?? '') && !existsSync(absolutePathOf(base, top.join('/')));
       if (sent && !isOfStorage) gone.push(row.path);
+      isInSync = false;
       continue;
     }
-    const { path, ...found } = entry;
+    const { path, found } = entry;
     stamps.update(`${path}\0${found.stamp}\0`);
     if (sent?.isSure && sent.stamp === found.stamp && sent.to === found.to) {
       rows.push({ path, sent });
       continue;
     }
+    isInSync = false;
     const sinceMs = (row?.found ?? sent)?.stamp === found.stamp ? row?.sinceMs : undefined;
     rows.push({ path, sent, found, sinceMs: sinceMs ?? Math.ceil(nowMs()) });
     if (!isSameFile && isWorthRenaming(found) && newNames.size < RENAMES_MAX) {
@@ -107,5 +112,5 @@ export function compare(
     const to = newNames.get(inode);
     return to === undefined ? [] : { from, to, sent };
   });
-  return { rows, gone, renames, stamps: stamps.digest('hex') };
+  return { rows, gone, renames, stamps: stamps.digest('hex'), isInSync };
 }

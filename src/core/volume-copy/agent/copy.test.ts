@@ -1,10 +1,18 @@
 // Both ends of a copy in this process, on real directories.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { noGnuPrograms } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
 import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
 import { seededRandom } from '../../base/random.ts';
@@ -13,6 +21,11 @@ import { encodeFrame, readFrames, type Message, type PassResult } from './frames
 import { runReceiver } from './receiver.ts';
 import { runSender } from './sender.ts';
 import { BATCH_FILES } from './volumes.ts';
+
+vi.mock('node:fs', async (original) => {
+  const real = await original<{ lstatSync: typeof lstatSync }>();
+  return { ...real, lstatSync: vi.fn(real.lstatSync) };
+});
 
 let from = '';
 let to = '';
@@ -40,7 +53,7 @@ const listing = (base: string) =>
     .toSorted();
 
 /** `onMessage` sees what the sender says, and may break the copy off by throwing. */
-function startCopy(onMessage: (message: Message) => void = () => {}) {
+function startCopy(onMessage: (message: Message) => void = () => {}, onWait = () => {}) {
   const toSender = new PassThrough();
   const toReceiver = new PassThrough();
   const ready = new PassThrough();
@@ -49,7 +62,10 @@ function startCopy(onMessage: (message: Message) => void = () => {}) {
   const sender = runSender(readFrames(toSender), {
     base: from,
     nowMs: () => nowMs,
-    wait: async (ms) => void (nowMs += ms),
+    async wait(ms) {
+      nowMs += ms;
+      onWait();
+    },
     async send(message, bytes) {
       onMessage(message);
       toReceiver.write(encodeFrame(message, bytes));
@@ -126,6 +142,28 @@ describe('a copy', skipFor(noGnuPrograms), () => {
     prepare('echo x >file');
     const pass = startCopy(({ op }) => op === 'flush' && void shell(from, 'echo y >>file'));
     expect((await pass(true)).isQuiet).toBe(false);
+  });
+
+  test('catches up with what changed between the first listing and the first reading', async () => {
+    prepare('mkdir d; for name in d/same longer shorter replaced gone; do echo old >$name; done');
+    const change = `echo new >d/same; echo more >>longer; : >shorter; rm gone
+      echo new >d/added; echo new >other; mv other replaced`;
+    const pass = startCopy(undefined, () => void prepare(change));
+    await pass(false);
+    expect((await pass(true)).isQuiet).toBe(true);
+    expect(listing(to)).toEqual(listing(from));
+  });
+
+  test('looks at each file once in an early pass, and twice in the last', async () => {
+    prepare('seq 1000 | split -l 1 -a 3');
+    const pass = startCopy();
+    const looksOf = async (isLast: boolean) => {
+      vi.mocked(lstatSync).mockClear();
+      expect(await pass(isLast)).toMatchObject({ totalBytes: 3893 });
+      return Math.round(vi.mocked(lstatSync).mock.calls.length / 1000);
+    };
+    // The receiver also looks at each new file, for its owner.
+    expect([await looksOf(false), await looksOf(false), await looksOf(true)]).toEqual([2, 1, 2]);
   });
 
   test('keeps hard links and the times of directories across batches', async () => {

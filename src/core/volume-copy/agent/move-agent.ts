@@ -4,21 +4,13 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { monotonicMs, systemClock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
-import { encodeFrame, readFrames, type Send } from './frames.ts';
+import { frameWriter, readFrames } from './frames.ts';
 import { runReceiver } from './receiver.ts';
 import { runSender } from './sender.ts';
 
 const [role, base = ''] = process.argv.slice(-2);
 const frames = readFrames(process.stdin);
-const send: Send = async (message, bytes) => {
-  // A small file is three frames, and each write passes two API servers and the command.
-  if (process.stdout.writableCorked === 0) {
-    process.stdout.cork();
-    setImmediate(() => process.stdout.uncork());
-  }
-  if (process.stdout.write(encodeFrame(message, bytes))) return;
-  await new Promise((resolve) => process.stdout.once('drain', resolve));
-};
+const send = frameWriter((bundle) => new Promise((done) => process.stdout.write(bundle, done)));
 const nowMs = () => monotonicMs(systemClock);
 // The sender waits 20 ms longer than asked, because a timer may fire slightly early by the
 // monotonic clock.

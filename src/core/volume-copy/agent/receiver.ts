@@ -17,10 +17,10 @@ import {
   symlinkSync,
   unlinkSync,
   writeSync,
+  type PathLike,
 } from 'node:fs';
-import { brotliDecompressSync } from 'node:zlib';
 import { systemErrorCode } from '../../base/errors.ts';
-import { BLOCK_BYTES, blockReader, hashOf, isEmpty, newHashKey, openToRead } from './blocks.ts';
+import { blockReader, hashOf, isEmpty, newHashKey, openToRead } from './blocks.ts';
 import type { Frame, Message, Send } from './frames.ts';
 import { scan } from './scan.ts';
 import { inBatches } from './spool.ts';
@@ -62,16 +62,17 @@ async function tellWhatIsThere(base: string, send: Send): Promise<void> {
   await send({ op: 'key', key: key.toString('base64') });
   for (const batch of inBatches(scan(base), BATCH_FILES)) {
     const pathsOf = (...types: string[]) =>
-      batch.filter(({ type }) => types.includes(type)).map(({ path }) => path);
+      batch.filter(({ found }) => types.includes(found.type)).map(({ path }) => path);
     // Flush the existing files. An interrupted copy may have left them only in the page cache, and
     // the sender will not send them again.
     flush(base, pathsOf('file', 'raw', 'directory'));
     const marked = await pathsWithExtendedAttributes(base, pathsOf('file'));
-    for (const { path, inode: _inode, stamp: _stamp, ...plain } of batch) {
+    for (const { path, found } of batch) {
+      const { inode: _inode, stamp: _stamp, ...plain } = found;
       const entry = marked.has(path) ? { ...plain, type: 'packed' as const } : plain;
       const hashes: string[] = [];
       if (entry.type === 'file' || entry.type === 'raw') {
-        const descriptor = openToRead(absolutePathOf(base, path));
+        const descriptor = openToRead(absolutePathOf(base, path), entry);
         const size = entry.type === 'raw' ? undefined : entry.size;
         for (const block of readBlocks(descriptor, size)) hashes.push(hashOf(block, key));
         closeSync(descriptor);
@@ -113,11 +114,7 @@ class Receiver {
   }
 
   #flush(): void {
-    const isFlushable = (path: string) => {
-      const stats = ignoreVanishedFile(() => lstatSync(absolutePathOf(this.#base, path)));
-      return !path.includes('/') || stats?.isFile() || stats?.isDirectory();
-    };
-    flush(this.#base, [...this.#dirty].filter(isFlushable));
+    flush(this.#base, [...this.#dirty]);
     this.#dirty.clear();
   }
 
@@ -179,9 +176,7 @@ class Receiver {
     rmdirSync(place);
   }
 
-  #write({ at, mayHaveHoles }: Extract<Message, { op: 'block' }>, packed: Buffer): void {
-    const chunkSize = Math.min(BLOCK_BYTES + 1, PAGE_BYTES + 4 * packed.length);
-    const block = brotliDecompressSync(packed, { chunkSize });
+  #write({ at, mayHaveHoles }: Extract<Message, { op: 'block' }>, block: Buffer): void {
     const step = mayHaveHoles ? PAGE_BYTES : block.length;
     for (let start = 0; start < block.length; start += step) {
       const part = block.subarray(start, start + step);
@@ -196,7 +191,7 @@ class Receiver {
    * Sets a file's attributes, but ignores a refusal for the volume's root directory. Some storage
    * does not let even root change that directory.
    */
-  #setStatIfAllowed(place: Buffer, message: Extract<Message, { op: 'stat' }>): void {
+  #setStatIfAllowed(place: PathLike, message: Extract<Message, { op: 'stat' }>): void {
     try {
       this.#setStat(place, message);
     } catch (error) {
@@ -205,7 +200,7 @@ class Receiver {
   }
 
   /** The owner comes first, because changing it clears the setuid and setgid bits. */
-  #setStat(place: Buffer, { path, stat, isSymlink }: Extract<Message, { op: 'stat' }>): void {
+  #setStat(place: PathLike, { path, stat, isSymlink }: Extract<Message, { op: 'stat' }>): void {
     const { uid, gid } = lstatSync(place);
     const self = process.getuid?.();
     // A non-root receiver skips a volume's root directory that it does not own. Usually root owns

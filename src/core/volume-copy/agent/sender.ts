@@ -18,27 +18,24 @@ export async function runSender(frames: AsyncIterable<Frame>, options: SenderOpt
   let rows = new Spool<ComparisonRow>();
   let key = Buffer.alloc(0);
   let isFirst = true;
+  let totalBytes = 0;
   for await (const { message } of frames) {
     if (message.op === 'key') key = Buffer.from(message.key, 'base64');
     else if (message.op === 'have') {
       rows.push({ path: message.path, sent: { ...message.entry, hashes: message.hashes } });
     } else if (message.op === 'pass') {
       const { isLast } = message;
-      if (isFirst && !isLast) {
-        // A stamp is reliable only some time after it was first seen (STAMP_SETTLE_MS).
-        const first = compare(base, rows, nowMs);
-        ({ rows } = first);
-        for (const path of first.gone.drain()) await send({ op: 'remove', path });
-        await wait(STAMP_SETTLE_MS);
-      }
-      isFirst = false;
       const comparison = compare(base, rows, nowMs);
+      // A stamp is reliable only some time after it was first seen (STAMP_SETTLE_MS). A file that
+      // changes meanwhile gets another stamp, so the next pass reads it again.
+      if (isFirst && !isLast) await wait(STAMP_SETTLE_MS);
+      isFirst = false;
       const pass = new SendingPass({ ...options, key, isLast });
-      rows = await pass.run(comparison);
+      if (comparison.isInSync) ({ rows } = comparison);
+      else [rows, totalBytes] = [await pass.run(comparison), pass.totalBytes];
       await send({ op: 'flush' });
       const isQuiet = isLast && fileStampsDigest(base) === comparison.stamps;
-      const { totalBytes, sentBytes } = pass;
-      await send({ op: 'end', result: { totalBytes, sentBytes, isQuiet } });
+      await send({ op: 'end', result: { totalBytes, sentBytes: pass.sentBytes, isQuiet } });
     }
   }
 }

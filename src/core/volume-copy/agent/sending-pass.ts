@@ -1,7 +1,6 @@
 // One pass of the sender: sends the differences that a comparison has found, batch by batch.
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, statfsSync } from 'node:fs';
-import { brotliCompressSync, constants } from 'node:zlib';
 import { BLOCK_BYTES, blockReader, hashOf, isEmpty, openToRead } from './blocks.ts';
 import type { Comparison, ComparisonRow, SentEntry } from './comparison.ts';
 import type { Entry, Send } from './frames.ts';
@@ -25,7 +24,6 @@ import {
 export const STAMP_SETTLE_MS = 2000;
 /** On tmpfs, writes through mmap never change a file's times. */
 const TMPFS = 0x01_02_19_94;
-const FAST = { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } };
 const STAT_FIELDS = ['mode', 'uid', 'gid', 'mtimeUs'] as const;
 
 const readBlocks = blockReader();
@@ -39,12 +37,10 @@ interface PassOptions {
   readonly isLast: boolean;
 }
 
-type File = Omit<ScannedEntry, 'path'>;
-
 /** A row while it is being sent. */
 interface Item extends ComparisonRow {
   sent?: SentEntry | undefined;
-  found?: File | undefined;
+  found?: ScannedEntry | undefined;
   isSure?: true | undefined;
 }
 
@@ -167,7 +163,7 @@ export class SendingPass {
     if (sent && !path.includes('/')) throw new Error('one volume is raw, and the other is not');
     if (sent) await send({ op: 'remove', path });
     item.sent = undefined;
-    item.found = found as File;
+    item.found = found as ScannedEntry;
     if (renamed && found.type === 'file') {
       await send({ op: 'rename', path: renamed.from, to: path });
       item.sent = { ...renamed.sent, isSure: undefined };
@@ -177,7 +173,7 @@ export class SendingPass {
     if (parent) parent.isTouched = true;
   }
 
-  async #sendOne(item: Item, found: File): Promise<void> {
+  async #sendOne(item: Item, found: ScannedEntry): Promise<void> {
     const { send } = this.#options;
     const { path, sent } = item;
     if (found.type === 'file' || found.type === 'raw') {
@@ -205,9 +201,9 @@ export class SendingPass {
     await this.#options.send({ op: 'stat', path, stat, isSymlink: type === 'symlink' });
   }
 
-  async #sendFile(item: Item, found: File): Promise<void> {
+  async #sendFile(item: Item, found: ScannedEntry): Promise<void> {
     const descriptor = ignoreVanishedFile(() =>
-      openToRead(absolutePathOf(this.#options.base, item.path)),
+      openToRead(absolutePathOf(this.#options.base, item.path), found),
     );
     if (descriptor === undefined) return;
     try {
@@ -219,7 +215,11 @@ export class SendingPass {
   }
 
   /** Returns the hashes of the blocks. */
-  async #sendBlocks({ path, sent }: Item, found: File, descriptor: number): Promise<string[]> {
+  async #sendBlocks(
+    { path, sent }: Item,
+    found: ScannedEntry,
+    descriptor: number,
+  ): Promise<string[]> {
     const { send, key } = this.#options;
     const old = sent?.hashes ?? [];
     const hashes: string[] = [];
@@ -235,8 +235,7 @@ export class SendingPass {
       const mayHaveHoles = found.isSparse === true && size !== undefined && index >= old.length;
       if (hashes[index] === old[index] || (mayHaveHoles && isEmpty(block))) continue;
       await open();
-      const message = { op: 'block', at: index * BLOCK_BYTES, mayHaveHoles } as const;
-      await send(message, brotliCompressSync(block, FAST));
+      await send({ op: 'block', at: index * BLOCK_BYTES, mayHaveHoles }, block);
       this.sentBytes += block.length;
     }
     const isAlike = !isOpen && sent && STAT_FIELDS.every((field) => sent[field] === found[field]);
@@ -273,8 +272,24 @@ export class SendingPass {
 
 const pathOf = ({ path }: { path: string }) => path;
 
-function noteSent(item: Item, found: File, hashes?: readonly string[]): void {
-  item.sent = { ...found, hashes, isSure: item.isSure };
+function noteSent(item: Item, found: ScannedEntry, hashes?: readonly string[]): void {
+  // Naming the fields is several times as fast as a spread.
+  const { type, mode, uid, gid, mtimeUs, size, to, inode, stamp, hasOtherNames } = found;
+  const { isSure } = item;
+  item.sent = {
+    type,
+    mode,
+    uid,
+    gid,
+    mtimeUs,
+    size,
+    to,
+    inode,
+    stamp,
+    hasOtherNames,
+    hashes,
+    isSure,
+  };
   item.found = undefined;
 }
 

@@ -7,10 +7,15 @@ const FAST = { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } };
 
 export class Spool<T> {
   readonly #chunks: Uint8Array<ArrayBuffer>[] = [];
+  readonly #chunkItems: number;
   #open: T[] = [];
 
+  constructor(chunkItems = CHUNK_ITEMS) {
+    this.#chunkItems = chunkItems;
+  }
+
   push(item: T): void {
-    if (this.#open.push(item) < CHUNK_ITEMS) return;
+    if (this.#open.push(item) < this.#chunkItems) return;
     this.#chunks.push(new Uint8Array(brotliCompressSync(JSON.stringify(this.#open), FAST)));
     this.#open = [];
   }
@@ -67,8 +72,10 @@ export function sortedNames(
 ): Generator<string, void> {
   const runs: Generator<string, void>[] = [];
   for (const batch of inBatches(names, runNames)) {
-    const run = new Spool<string>();
-    for (const name of [...new Set(batch)].toSorted()) run.push(name);
+    const sorted = [...new Set(batch)].toSorted();
+    // The last run is in memory anyway, and is the only one of most directories.
+    const run = new Spool<string>(batch.length < runNames ? Infinity : CHUNK_ITEMS);
+    for (const name of sorted) run.push(name);
     runs.push(run.drain());
   }
   while (runs.length > 1) runs.push(merged(runs.shift()!, runs.shift()!));
