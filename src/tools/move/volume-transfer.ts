@@ -24,6 +24,7 @@ import {
 import { finishVolumeReturns, returnVolume } from '../../core/volume-guard/return-volume.ts';
 import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
 import { copyRequestOf, type CopyRoute } from './copy-order.ts';
+import { needsAnotherEarlyPass } from './plan/early-passes.ts';
 import {
   claimFor,
   effectiveSizeOf,
@@ -36,10 +37,6 @@ import type { VolumeCopySession, PodOperations } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
 import { readStorageClassNames } from './survey.ts';
 
-/** A copy pass that takes less than this leaves little data for the final pass. */
-const SHORT_PASS_MS = 500;
-/** Limits the passes, because a member may write faster than its data can be copied. */
-const EARLY_PASSES_MAX = 6;
 const LAST_PASSES_MAX = 5;
 
 export interface VolumeTransferOptions {
@@ -224,10 +221,12 @@ export class VolumeTransfer {
     const startMs = monotonicMs(clock);
     const results = await Promise.all(this.#copies.map((copy) => copy.pass(isLast)));
     const tookMs = monotonicMs(clock) - startMs;
+    const sum = (field: 'sentBytes' | 'totalBytes') =>
+      results.reduce((total, result) => total + result[field], 0);
+    const progress = { sentBytes: sum('sentBytes'), totalBytes: sum('totalBytes'), tookMs };
     if (!isLast) {
-      const gains = tookMs < 0.7 * (this.#earlyMs.at(-1) ?? Infinity);
-      const isWorthMore = this.#earlyMs.push(tookMs) < EARLY_PASSES_MAX && gains;
-      this.state = tookMs > SHORT_PASS_MS && isWorthMore ? 'open' : 'close';
+      this.state = needsAnotherEarlyPass(progress, this.#earlyMs) ? 'open' : 'close';
+      this.#earlyMs.push(tookMs);
     } else if (results.every(({ isQuiet }) => isQuiet)) this.state = 'whole';
     else if (++this.#lastPasses >= LAST_PASSES_MAX) {
       throw new OrdinalError(
@@ -238,9 +237,7 @@ export class VolumeTransfer {
         },
       );
     }
-    const sum = (field: 'sentBytes' | 'totalBytes') =>
-      results.reduce((total, result) => total + result[field], 0);
-    return { sentBytes: sum('sentBytes'), totalBytes: sum('totalBytes'), tookMs };
+    return progress;
   }
 
   /** Requires another early pass, because the members have kept writing for a while. */
