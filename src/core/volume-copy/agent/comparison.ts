@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { STORAGE_ENTRIES } from '../../volume-guard/plan/storage-entries.ts';
-import type { Entry } from './frames.ts';
+import type { Entry, Stat } from './frames.ts';
 import { scan, scanOrder, type ScannedEntry, type ScannedPath } from './scan.ts';
 import { joinSorted, Spool } from './spool.ts';
 import { absolutePathOf } from './volumes.ts';
@@ -67,6 +67,16 @@ export function fileStampsDigest(base: string): string {
   return stamps.digest('hex');
 }
 
+export const hasSameStat = (a: Stat, b: Stat) =>
+  a.mode === b.mode && a.uid === b.uid && a.gid === b.gid && a.mtimeUs === b.mtimeUs;
+
+/**
+ * The mode and the owner that were sent may be from the same tick of the file system's clock as the
+ * stamp. A change later in that tick keeps the stamp, so they are compared too.
+ */
+const isUnchanged = (sent: SentEntry, found: ScannedEntry) =>
+  sent.isSure && sent.stamp === found.stamp && sent.to === found.to && hasSameStat(sent, found);
+
 export function compare(
   base: string,
   before: Spool<ComparisonRow>,
@@ -97,7 +107,7 @@ export function compare(
     }
     const { path, found } = entry;
     stamps.update(`${path}\0${found.stamp}\0`);
-    if (sent?.isSure && sent.stamp === found.stamp && sent.to === found.to) {
+    if (sent && isUnchanged(sent, found)) {
       rows.push({ path, sent });
       continue;
     }

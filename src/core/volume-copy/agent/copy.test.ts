@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { noGnuPrograms } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
 import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
 import { seededRandom } from '../../base/random.ts';
@@ -151,6 +151,19 @@ describe('a copy', skipFor(noGnuPrograms), () => {
     const pass = startCopy(undefined, () => void prepare(change));
     await pass(false);
     expect((await pass(true)).isQuiet).toBe(true);
+    expect(listing(to)).toEqual(listing(from));
+  });
+
+  test('sends a mode that changed in the same tick as the first listing', async () => {
+    prepare('echo x >file; chmod 644 file');
+    const real = vi.mocked(lstatSync).getMockImplementation()!;
+    onTestFinished(() => void vi.mocked(lstatSync).mockImplementation(real));
+    vi.mocked(lstatSync).mockImplementation((...call) =>
+      Object.assign(real(...call)!, { ctimeNs: 0n }),
+    );
+    const pass = startCopy(undefined, () => void shell(from, 'chmod 600 file'));
+    await pass(false);
+    await pass(true);
     expect(listing(to)).toEqual(listing(from));
   });
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, statfsSync } from 'node:fs';
 import { BLOCK_BYTES, blockReader, hashOf, isEmpty, openToRead } from './blocks.ts';
-import type { Comparison, ComparisonRow, SentEntry } from './comparison.ts';
+import { hasSameStat, type Comparison, type ComparisonRow, type SentEntry } from './comparison.ts';
 import type { Entry, Send } from './frames.ts';
 import { inodeOf, type ScannedEntry } from './scan.ts';
 import { inBatches, Spool } from './spool.ts';
@@ -24,7 +24,6 @@ import {
 export const STAMP_SETTLE_MS = 2000;
 /** On tmpfs, writes through mmap never change a file's times. */
 const TMPFS = 0x01_02_19_94;
-const STAT_FIELDS = ['mode', 'uid', 'gid', 'mtimeUs'] as const;
 
 const readBlocks = blockReader();
 
@@ -238,7 +237,7 @@ export class SendingPass {
       await send({ op: 'block', at: index * BLOCK_BYTES, mayHaveHoles }, block);
       this.sentBytes += block.length;
     }
-    const isAlike = !isOpen && sent && STAT_FIELDS.every((field) => sent[field] === found[field]);
+    const isAlike = !isOpen && sent && hasSameStat(sent, found);
     if (size !== undefined && !isAlike) await this.#sendStat(path, found);
     return hashes;
   }
