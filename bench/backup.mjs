@@ -194,7 +194,7 @@ async function createSet(client, source) {
   main.command = ['sh', '-c', `${fill} && touch /tmp/full && sleep 10000`];
   main.volumeMounts = [
     { name: 'data', mountPath: '/data' },
-    { name: 'source', mountPath: '/source' },
+    { name: 'source', mountPath: '/source', readOnly: true },
   ];
   main.readinessProbe = { exec: { command: ['test', '-e', '/tmp/full'] }, periodSeconds: 1 };
   spec.volumes = [{ name: 'source', hostPath: { path: source } }];
