@@ -1,5 +1,6 @@
 // Finds the database files of any program that a stop would erase, because they are in its
 // container while its PVCs are empty. An empty PVC alone is no loss, and neither are scratch files.
+import { HOST_FALLBACK_ID, HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
@@ -38,7 +39,10 @@ export async function findStrayDatabases(
       const sinceMs = firstWriteMs(pod, container);
       if (sinceMs === undefined) continue;
       const database = servers.find((server) => server.container === container)?.database;
-      const script = strayFilesScript(container, { sinceMs, database });
+      const imageID = containerStatusOf(pod, container)?.imageID;
+      const isHost = imageID === HOST_IMAGE || imageID === HOST_FALLBACK_ID;
+      const hostPodCreatedMs = isHost ? parseTime(pod.metadata.creationTimestamp) : undefined;
+      const script = strayFilesScript(container, { sinceMs, database, hostPodCreatedMs });
       const files = await askContainer(cluster, { pod, container, script }, work);
       if (!files?.length) continue;
       found.push({
