@@ -152,11 +152,13 @@ class Comparer implements Comparison {
   #items(schema: ListSchema, left: readonly Json[], right: readonly Json[]): void {
     const before = groupItems(schema, left);
     const after = groupItems(schema, right);
-    for (const element of new Set([...before.keys(), ...after.keys()])) {
+    const compare = (element: string) => {
       this.#path.push(element);
       this.#groups(schema, before.get(element) ?? NO_ITEMS, after.get(element) ?? NO_ITEMS);
       this.#path.pop();
-    }
+    };
+    for (const element of before.keys()) compare(element);
+    for (const element of after.keys()) if (!before.has(element)) compare(element);
   }
 
   /**

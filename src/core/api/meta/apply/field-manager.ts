@@ -133,9 +133,10 @@ function knownEntries(sent: ManagedFieldsEntry[], stored: Entries): ManagedField
 
 /** The object without its managedFields, which nobody owns. */
 function untracked(object: KubernetesObject): Json {
-  const { managedFields, ...metadata } = object.metadata;
   const json = object as unknown as JsonObject;
-  return managedFields === undefined ? json : { ...json, metadata: metadata as JsonObject };
+  if (object.metadata.managedFields === undefined) return json;
+  const { managedFields: _, ...metadata } = object.metadata;
+  return { ...json, metadata: metadata as JsonObject };
 }
 
 interface Claim {

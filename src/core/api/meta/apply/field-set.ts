@@ -90,10 +90,10 @@ function combineBranches(left: FieldSet, right: FieldSet, keep: Keep): FieldSet 
     const node = element === SELF ? undefined : combineNodes(left[element], right[element], keep);
     if (node !== undefined) result[element] = node;
   }
-  for (const element in right) {
-    if (element === SELF || element in left) continue;
-    const node = combineNodes(undefined, right[element], keep);
-    if (node !== undefined) result[element] = node;
+  if (keep(false, true)) {
+    for (const element in right) {
+      if (element !== SELF && !(element in left)) result[element] = right[element]!;
+    }
   }
   return reused(result, left);
 }
@@ -133,7 +133,8 @@ export function difference(left: FieldSet, right: FieldSet): FieldSet {
 export function differenceBelow(left: FieldSet, right: FieldSet): FieldSet {
   if (isEmptySet(left)) return left;
   const result: Record<string, FieldSet> = {};
-  for (const [element, node] of Object.entries(left)) {
+  for (const element in left) {
+    const node = left[element]!;
     const other = right[element];
     if (other === undefined) result[element] = node;
     else if (!isMember(other)) {

@@ -148,6 +148,7 @@ export function clearsManagedFields(entries: readonly ManagedFieldsEntry[] | und
 
 /** API-645: merges the oldest Update entries of a version until there are few enough. */
 export function capUpdateManagers(managers: Map<string, Manager>): void {
+  if (managers.size <= UPDATE_MANAGERS_MAX) return;
   const updaters = [...managers.entries()].filter(([, { operation }]) => operation === 'Update');
   let count = updaters.length;
   if (count <= UPDATE_MANAGERS_MAX) return;

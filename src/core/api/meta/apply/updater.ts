@@ -74,6 +74,7 @@ function takeFromOthers(
     modified: typing.filter(whole.modified),
     added: typing.filter(whole.added),
   };
+  if (managers.size === 0) return compared;
   const changed = union(compared.modified, compared.added);
   const conflicts: FieldConflict[] = [];
   for (const [id, owner] of managers) {
