@@ -5,6 +5,7 @@ import { addAll } from '../meta/add-all.ts';
 import {
   fieldPath,
   forbidden,
+  invalidForEach,
   invalidValue,
   required,
   tooLong,
@@ -60,35 +61,28 @@ export function validateObjectMeta(metadata: ObjectMeta, rules: ObjectMetaRules)
   const causes: StatusCause[] = [];
   if (generateName !== '') {
     const path = METADATA.child('generateName');
-    for (const message of nameRule(generateName, true)) {
-      causes.push(invalidValue(path, generateName, message));
-    }
+    addAll(causes, invalidForEach(path, generateName, nameRule(generateName, true)));
   }
   const namePath = METADATA.child('name');
   if (name === '') causes.push(required(namePath, 'name or generateName is required'));
-  else
-    for (const message of nameRule(name, false)) causes.push(invalidValue(namePath, name, message));
+  else addAll(causes, invalidForEach(namePath, name, nameRule(name, false)));
   addAll(causes, validateNamespaceField(metadata.namespace ?? '', rules.namespaced));
   addAll(causes, nonNegative(metadata.generation, METADATA.child('generation')));
   addAll(causes, validateLabels(metadata.labels, METADATA.child('labels')));
   addAll(causes, validateAnnotations(metadata.annotations, METADATA.child('annotations')));
-  addAll(causes, validateOwnerReferences(metadata.ownerReferences ?? []));
-  addAll(causes, validateFinalizers(metadata.finalizers ?? []));
-  if (rules.standardFinalizers === true)
-    addAll(causes, standardFinalizers(metadata.finalizers ?? []));
+  const { ownerReferences, finalizers } = metadata;
+  if (ownerReferences) addAll(causes, validateOwnerReferences(ownerReferences));
+  if (!finalizers) return causes;
+  addAll(causes, validateFinalizers(finalizers));
+  if (rules.standardFinalizers === true) addAll(causes, standardFinalizers(finalizers));
   return causes;
 }
 
 function validateNamespaceField(namespace: string, namespaced: boolean): Causes {
   const path = METADATA.child('namespace');
-  const causes: StatusCause[] = [];
-  if (!namespaced) {
-    if (namespace !== '') causes.push(forbidden(path, 'not allowed on this type'));
-  } else if (namespace === '') causes.push(required(path));
-  else
-    for (const message of labelName(namespace, false))
-      causes.push(invalidValue(path, namespace, message));
-  return causes;
+  if (!namespaced) return namespace === '' ? [] : [forbidden(path, 'not allowed on this type')];
+  if (namespace === '') return [required(path)];
+  return invalidForEach(path, namespace, labelName(namespace, false));
 }
 
 /** Validates template metadata, which may have only labels and annotations. */
@@ -114,10 +108,9 @@ export function validateAnnotations(
   if (annotations === undefined) return [];
   let size = 0;
   const causes: StatusCause[] = [];
-  for (const [key, value] of Object.entries(annotations)) {
-    for (const message of validateQualifiedName(key.toLowerCase()))
-      causes.push(invalidValue(path, key, message));
-    size += Buffer.byteLength(key) + Buffer.byteLength(value);
+  for (const key in annotations) {
+    addAll(causes, invalidForEach(path, key, validateQualifiedName(key.toLowerCase())));
+    size += Buffer.byteLength(key) + Buffer.byteLength(annotations[key]!);
   }
   if (size > ANNOTATIONS_LIMIT) causes.push(tooLong(path, ANNOTATIONS_LIMIT));
   return causes;

@@ -6,7 +6,7 @@ import type { Causes } from './field-rules.ts';
 
 /** No part of the path is `..`. */
 export function validateNoBacksteps(value: string, path: FieldPath): Causes {
-  return value.split('/').includes('..')
+  return value.includes('..') && value.split('/').includes('..')
     ? [invalidValue(path, value, "must not contain '..'")]
     : [];
 }

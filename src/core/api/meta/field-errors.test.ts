@@ -24,6 +24,7 @@ describe('FieldPath', () => {
     expect(path.toString()).toBe('spec.containers[0].env[x]');
     expect(fieldPath('data').key('a.b').toString()).toBe('data[a.b]');
     expect(fieldPath('spec').child('a', 'b').toString()).toBe('spec.a.b');
+    expect(fieldPath('spec').child('a', '', 'c').key('').toString()).toBe('spec.a..c[]');
   });
 });
 
@@ -79,6 +80,13 @@ describe('field errors', () => {
     );
     expect(renderValue(10n)).toBe('10');
     expect(goQuote('\u0007"\\\u00a0é\u200b\x7f')).toBe('"\\a\\"\\\\\\u00a0é\\u200b\\x7f"');
+  });
+
+  it('quotes each ASCII character alike, whether or not the rest of the text is plain', () => {
+    for (let code = 0; code < 128; code++) {
+      const character = String.fromCharCode(code);
+      expect(goQuote(character)).toBe(goQuote(`é${character}`).replace('é', ''));
+    }
   });
 
   it('API-314: causes become the message of an Invalid status', () => {

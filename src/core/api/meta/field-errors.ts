@@ -4,36 +4,41 @@ import type { StatusCause } from '../generated/types.ts';
 import { orderedGoJson } from './canonical-json.ts';
 import { goQuote } from './go-quote.ts';
 
-/** The path of a value in an object: `spec.containers[0].ports[1].name`, `data[key]`. */
+/**
+ * The path of a value in an object: `spec.containers[0].ports[1].name`, `data[key]`. Validation
+ * creates hundreds for a valid pod and prints none, so the text is built only on demand.
+ */
 export class FieldPath {
-  readonly #parent: FieldPath | undefined;
-  readonly #segment: string;
+  // Only declared, because V8 would call an initializer for each instance.
+  declare private readonly segment: string | number;
+  declare private readonly parent: FieldPath | undefined;
+  declare private readonly isMember: boolean;
 
-  constructor(segment: string, parent?: FieldPath) {
-    this.#parent = parent;
-    this.#segment = segment;
+  constructor(segment: string | number, parent?: FieldPath, isMember = true) {
+    this.segment = segment;
+    this.parent = parent;
+    this.isMember = isMember;
   }
 
   /** The path of a member, or of a member of a member. */
-  child(name: string, ...more: readonly string[]): FieldPath {
-    let path = new FieldPath(`.${name}`, this);
-    for (const next of more) path = new FieldPath(`.${next}`, path);
-    return path;
+  child(name: string, second?: string, third?: string): FieldPath {
+    const path = new FieldPath(name, this);
+    return second === undefined ? path : path.child(second, third);
   }
 
   index(position: number): FieldPath {
-    return new FieldPath(`[${position}]`, this);
+    return new FieldPath(position, this, false);
   }
 
   /** The path of a map's entry. */
   key(key: string): FieldPath {
-    return new FieldPath(`[${key}]`, this);
+    return new FieldPath(key, this, false);
   }
 
   toString(): string {
-    return this.#parent === undefined
-      ? this.#segment
-      : `${this.#parent.toString()}${this.#segment}`;
+    const { segment, parent, isMember } = this;
+    if (parent === undefined) return String(segment);
+    return isMember ? `${parent.toString()}.${segment}` : `${parent.toString()}[${segment}]`;
   }
 }
 

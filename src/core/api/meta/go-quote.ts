@@ -19,7 +19,10 @@ function escapeCharacter(character: string): string {
   return `\\U${code.toString(16).padStart(8, '0')}`;
 }
 
+/** Printable ASCII without quotes and backslashes, which is much cheaper to recognize. */
+const PLAIN = /^[ !#-[\]-~]*$/;
+
 /** The text in double quotes, as Go's `%q` prints it. */
 export function goQuote(text: string): string {
-  return `"${text.replace(UNPRINTABLE, escapeCharacter)}"`;
+  return `"${PLAIN.test(text) ? text : text.replace(UNPRINTABLE, escapeCharacter)}"`;
 }

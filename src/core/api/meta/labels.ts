@@ -1,5 +1,6 @@
 // Label selectors: from query strings and from LabelSelector objects, matching, text form, checks.
 import type { LabelSelector, LabelSelectorRequirement, StatusCause } from '../generated/types.ts';
+import { addAll } from './add-all.ts';
 import { compareBytewise } from './canonical-json.ts';
 import {
   forbidden,
@@ -103,11 +104,14 @@ export function formatSelector(selector: Selector): string {
 
 /** Checks keys and values of labels; every error is reported at `path` itself. */
 export function validateLabels(labels: Labels | undefined, path: FieldPath): StatusCause[] {
-  const entries = Object.entries(labels ?? {}).sort(([a], [b]) => compareBytewise(a, b));
-  return entries.flatMap(([key, value]) => [
-    ...invalidForEach(path, key, validateQualifiedName(key)),
-    ...invalidForEach(path, value, validateLabelValue(value)),
-  ]);
+  const causes: StatusCause[] = [];
+  if (!labels) return causes;
+  for (const key of Object.keys(labels).sort(compareBytewise)) {
+    const value = labels[key]!;
+    addAll(causes, invalidForEach(path, key, validateQualifiedName(key)));
+    addAll(causes, invalidForEach(path, value, validateLabelValue(value)));
+  }
+  return causes;
 }
 
 /** Checks that the number of values suits the operator. */

@@ -106,8 +106,10 @@ function byteLength(text: string): number {
   return bytes;
 }
 
-function check(value: string, { pattern, message }: Rule): string[] {
-  return pattern.test(value) ? [] : [message];
+/** Adds the rule's message to `messages` if the value does not match. */
+function check(value: string, { pattern, message }: Rule, messages: string[] = []): string[] {
+  if (!pattern.test(value)) messages.push(message);
+  return messages;
 }
 
 function limited(value: string, limit: number, unit: 'characters' | 'bytes'): string[] {
@@ -126,22 +128,22 @@ export function validateDns1123Label(value: string): string[] {
 
 /** A DNS subdomain of RFC 1123: names of most objects. */
 export function validateDns1123Subdomain(value: string): string[] {
-  return [...limited(value, SUBDOMAIN_LIMIT, 'characters'), ...check(value, subdomain)];
+  return check(value, subdomain, limited(value, SUBDOMAIN_LIMIT, 'characters'));
 }
 
 /** A DNS subdomain whose labels may have underscores: search domains of pods. */
 export function validateDns1123SubdomainWithUnderscore(value: string): string[] {
-  return [...limited(value, SUBDOMAIN_LIMIT, 'characters'), ...check(value, underscoreSubdomain)];
+  return check(value, underscoreSubdomain, limited(value, SUBDOMAIN_LIMIT, 'characters'));
 }
 
 /** A wildcard DNS name: `*.` followed by a subdomain. */
 export function validateWildcardDns1123Subdomain(value: string): string[] {
-  return [...limited(value, SUBDOMAIN_LIMIT, 'characters'), ...check(value, wildcardSubdomain)];
+  return check(value, wildcardSubdomain, limited(value, SUBDOMAIN_LIMIT, 'characters'));
 }
 
 /** A DNS label of RFC 1035: starts with a letter. */
 export function validateDns1035Label(value: string): string[] {
-  return [...limited(value, LABEL_LIMIT, 'characters'), ...check(value, rfc1035Label)];
+  return check(value, rfc1035Label, limited(value, LABEL_LIMIT, 'characters'));
 }
 
 function prefixMessages(prefix: string): string[] {
@@ -182,7 +184,7 @@ function qualifiedNameMessages(value: string): string[] {
 
 /** A label's value: empty, or up to 63 letters, digits, `-`, `_`, `.`. */
 export function validateLabelValue(value: string): string[] {
-  return [...limited(value, LABEL_LIMIT, 'bytes'), ...check(value, labelValue)];
+  return check(value, labelValue, limited(value, LABEL_LIMIT, 'bytes'));
 }
 
 function dotPrefix(value: string): string[] {

@@ -182,7 +182,7 @@ function validateAffinityAdditions(
   const before = old?.nodeAffinity?.[field]?.nodeSelectorTerms;
   if (before === undefined) return [];
   const terms = affinity?.nodeAffinity?.[field]?.nodeSelectorTerms ?? [];
-  const path = SPEC.child('affinity', 'nodeAffinity', field, 'nodeSelectorTerms');
+  const path = SPEC.child('affinity', 'nodeAffinity', field).child('nodeSelectorTerms');
   const causes: StatusCause[] = [];
   if (before.length > 0 && before.length !== terms.length) {
     const message = 'no additions/deletions to non-empty NodeSelectorTerms list are allowed';
