@@ -147,7 +147,8 @@ function validateRequirements(
   if (names.some(isHugePages) && !names.includes('cpu') && !names.includes('memory')) {
     causes.push(forbidden(path, 'HugePages require cpu or memory'));
   }
-  addAll(causes, validateClaims(resources.claims ?? [], path.child('claims'), claimNames));
+  const { claims } = resources;
+  if (claims) addAll(causes, validateClaims(claims, path.child('claims'), claimNames));
   return causes;
 }
 

@@ -9,11 +9,14 @@ import type {
 import { addAll } from '../../meta/add-all.ts';
 import { forbidden, type FieldPath } from '../../meta/field-errors.ts';
 import type { Causes } from '../field-rules.ts';
-import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX } from './app-armor.ts';
 import { locatedContainers } from './located-containers.ts';
-
-const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
-const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
+import {
+  APP_ARMOR,
+  LOCALHOST_PROFILE_PREFIX,
+  namesProfiles,
+  SECCOMP_CONTAINER,
+  SECCOMP_POD,
+} from './profile-annotations.ts';
 
 type Annotations = Readonly<Record<string, string>> | undefined;
 
@@ -23,7 +26,7 @@ export function validateAnnotatedProfiles(
   spec: PodSpec | undefined,
   path: FieldPath,
 ): Causes {
-  if (annotations === undefined || spec === undefined) return [];
+  if (annotations === undefined || spec === undefined || !namesProfiles(annotations)) return [];
   const { seccompProfile, appArmorProfile } = spec.securityContext ?? {};
   const podPath = path.child('securityContext', 'seccompProfile');
   const causes: StatusCause[] = [];

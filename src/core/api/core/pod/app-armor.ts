@@ -1,13 +1,10 @@
 // The AppArmor profiles of containers, which can be set in fields or in the older annotations. Both
 // forms are still in use.
 import type { AppArmorProfile, Pod, PodSpec } from '../../generated/types.ts';
-import { fieldPath } from '../../meta/field-errors.ts';
+import type { FieldPath } from '../../meta/field-errors.ts';
 import { semanticEqual } from '../../meta/json-equal.ts';
-
-/** The annotation prefix, followed by the container name. */
-export const APP_ARMOR = 'container.apparmor.security.beta.kubernetes.io/';
-/** The prefix of an annotation value that names a profile on the node. */
-export const LOCALHOST_PROFILE_PREFIX = 'localhost/';
+import { allContainers } from './located-containers.ts';
+import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX, namesProfiles } from './profile-annotations.ts';
 
 type Annotations = Readonly<Record<string, string>> | undefined;
 
@@ -21,11 +18,6 @@ function profileOfAnnotation(annotation: string): AppArmorProfile | undefined {
   return usable ? { type: 'Localhost', localhostProfile } : undefined;
 }
 
-function containersOf(spec: PodSpec) {
-  const { containers, initContainers = [], ephemeralContainers = [] } = spec;
-  return [...initContainers, ...(containers ?? []), ...ephemeralContainers];
-}
-
 /**
  * The security contexts whose AppArmor profile was copied from an annotation. The client gets a
  * warning for each.
@@ -37,8 +29,9 @@ const filled = new WeakSet<object>();
  * skipped.
  */
 export function fillAppArmorProfiles({ metadata, spec }: Pod): void {
-  if (spec === undefined || spec.os?.name === 'windows') return;
-  for (const container of containersOf(spec)) {
+  if (spec === undefined || spec.os?.name === 'windows' || !namesProfiles(metadata.annotations))
+    return;
+  for (const container of allContainers(spec)) {
     const annotation = metadata.annotations?.[APP_ARMOR + container.name];
     if (annotation === undefined || container.securityContext?.appArmorProfile) continue;
     const profile = profileOfAnnotation(annotation);
@@ -52,11 +45,12 @@ export function fillAppArmorProfiles({ metadata, spec }: Pod): void {
 export function appArmorWarnings(
   annotations: Annotations,
   spec: PodSpec,
-  path = fieldPath('metadata', 'annotations'),
+  path: FieldPath,
 ): readonly string[] {
+  if (!namesProfiles(annotations)) return [];
   const ofPod = spec.securityContext?.appArmorProfile;
   const warnings: string[] = [];
-  for (const container of containersOf(spec)) {
+  for (const container of allContainers(spec)) {
     const key = APP_ARMOR + container.name;
     const annotation = annotations?.[key];
     const context = container.securityContext;

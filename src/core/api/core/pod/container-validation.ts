@@ -50,13 +50,16 @@ export function validateAllContainers(
   path: FieldPath,
   volumes: VolumesByName,
 ): Causes {
-  const names = (spec.resourceClaims ?? []).map((claim) => claim.name).filter(Boolean);
+  const names = spec.resourceClaims?.map((claim) => claim.name).filter(Boolean);
   const pod: EnclosingPod = { spec, volumes, claimNames: new Set(names) };
-  return [
-    ...validateContainers(pod, path.child('containers')),
-    ...validateInitContainers(pod, path.child('initContainers')),
-    ...validateEphemeralContainers(pod, path.child('ephemeralContainers')),
-  ];
+  const causes: StatusCause[] = [];
+  addAll(causes, validateContainers(pod, path.child('containers')));
+  if (spec.initContainers)
+    addAll(causes, validateInitContainers(pod, path.child('initContainers')));
+  if (spec.ephemeralContainers) {
+    addAll(causes, validateEphemeralContainers(pod, path.child('ephemeralContainers')));
+  }
+  return causes;
 }
 
 function validateContainers(pod: EnclosingPod, path: FieldPath): Causes {
@@ -67,7 +70,7 @@ function validateContainers(pod: EnclosingPod, path: FieldPath): Causes {
     return causes;
   }
   const names = new Set<string>();
-  for (const [i, container] of containers.entries()) {
+  containers.forEach((container, i) => {
     const containerPath = path.index(i);
     const name = container.name ?? '';
     addAll(causes, validateCommon(container, containerPath, pod));
@@ -75,7 +78,7 @@ function validateContainers(pod: EnclosingPod, path: FieldPath): Causes {
     names.add(name);
     addAll(causes, validateRunning(container, containerPath, pod));
     addAll(causes, validateRestartPolicy(container, containerPath));
-  }
+  });
   addAll(causes, uniqueHostPorts(containers, path));
   return causes;
 }
@@ -182,18 +185,18 @@ function validateCommon(
   const messagePath = path.child('terminationMessagePolicy');
   const messagePolicies = ['File', 'FallbackToLogsOnError'];
   addAll(causes, requiredOneOf(container.terminationMessagePolicy, messagePath, messagePolicies));
-  addAll(causes, validatePorts(container.ports ?? [], path.child('ports')));
-  addAll(causes, validateEnv(container.env ?? [], path.child('env')));
-  addAll(causes, validateEnvFrom(container.envFrom ?? [], path.child('envFrom')));
+  const { ports, env, envFrom, resizePolicy } = container;
+  if (ports) addAll(causes, validatePorts(ports, path.child('ports')));
+  if (env) addAll(causes, validateEnv(env, path.child('env')));
+  if (envFrom) addAll(causes, validateEnvFrom(envFrom, path.child('envFrom')));
   addAll(causes, validateMountsAndDevices(container, path, volumes));
   addAll(causes, validatePullPolicy(container.imagePullPolicy, path.child('imagePullPolicy')));
   const resources = container.resources ?? {};
   addAll(causes, validateContainerResources(resources, path.child('resources'), claimNames));
-  const resizePath = path.child('resizePolicy');
-  addAll(
-    causes,
-    validateResizePolicy(container.resizePolicy ?? [], resizePath, spec.restartPolicy),
-  );
+  if (resizePolicy) {
+    const resizePath = path.child('resizePolicy');
+    addAll(causes, validateResizePolicy(resizePolicy, resizePath, spec.restartPolicy));
+  }
   const hostUsers = spec.hostUsers ?? true;
   addAll(
     causes,
@@ -210,7 +213,7 @@ export function validatePullPolicy(policy: string | undefined, path: FieldPath):
 function validatePorts(ports: readonly ContainerPort[], path: FieldPath): Causes {
   const names = new Set<string>();
   const causes: StatusCause[] = [];
-  for (const [i, port] of ports.entries()) {
+  ports.forEach((port, i) => {
     const portPath = path.index(i);
     if (!isBlank(port.name)) {
       const messages = validatePortName(port.name);
@@ -225,22 +228,22 @@ function validatePorts(ports: readonly ContainerPort[], path: FieldPath): Causes
       addAll(causes, portNumber(port.hostPort ?? 0, portPath.child('hostPort')));
     }
     addAll(causes, requiredOneOf(port.protocol, portPath.child('protocol'), PROTOCOLS));
-  }
+  });
   return causes;
 }
 
 function uniqueHostPorts(containers: readonly Container[], path: FieldPath): Causes {
   const seen = new Set<string>();
   const causes: StatusCause[] = [];
-  for (const [i, container] of containers.entries()) {
-    for (const [j, port] of (container.ports ?? []).entries()) {
-      if ((port.hostPort ?? 0) === 0) continue;
+  containers.forEach((container, i) => {
+    container.ports?.forEach((port, j) => {
+      if ((port.hostPort ?? 0) === 0) return;
       const key = `${port.protocol ?? ''}/${port.hostIP ?? ''}/${port.hostPort ?? 0}`;
       const portPath = path.index(i).child('ports').index(j).child('hostPort');
       if (seen.has(key)) causes.push(duplicate(portPath, key));
       seen.add(key);
-    }
-  }
+    });
+  });
   return causes;
 }
 

@@ -3,6 +3,7 @@
 import { gateEnabled } from '../../feature-gates.ts';
 import type { PodSpec, PodTemplateSpec, VolumeProjection } from '../../generated/types.ts';
 import type { RuleContext } from '../../kind-rules.ts';
+import { allContainers } from './located-containers.ts';
 
 /** As dropDisabledFields, for the template of a workload. */
 export function dropDisabledTemplateFields(
@@ -34,14 +35,10 @@ function projections(spec: PodSpec | undefined) {
   return (spec?.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
 }
 
-function containersOf(spec: PodSpec | undefined) {
-  const { containers = [], initContainers = [], ephemeralContainers = [] } = spec ?? {};
-  return [...initContainers, ...containers, ...ephemeralContainers];
-}
-
 function dropStopSignals(spec: PodSpec, old: PodSpec | undefined): void {
-  if (containersOf(old).some(({ lifecycle }) => lifecycle?.stopSignal !== undefined)) return;
-  for (const container of containersOf(spec)) {
+  const stored = old ? allContainers(old) : [];
+  if (stored.some(({ lifecycle }) => lifecycle?.stopSignal !== undefined)) return;
+  for (const container of allContainers(spec)) {
     if (container.lifecycle?.stopSignal === undefined) continue;
     const { stopSignal: _, ...rest } = container.lifecycle;
     if (Object.keys(rest).length > 0) container.lifecycle = rest;

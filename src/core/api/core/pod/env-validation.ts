@@ -30,7 +30,7 @@ const FIELDS: readonly string[] = [
 /** The `env` of a container. */
 export function validateEnv(variables: readonly EnvVar[], path: FieldPath): Causes {
   const causes: StatusCause[] = [];
-  for (const [i, variable] of variables.entries()) {
+  variables.forEach((variable, i) => {
     const name = variable.name ?? '';
     const namePath = path.index(i).child('name');
     if (name === '') causes.push(required(namePath));
@@ -39,7 +39,7 @@ export function validateEnv(variables: readonly EnvVar[], path: FieldPath): Caus
       const sourcePath = path.index(i).child('valueFrom');
       addAll(causes, validateSource(variable.valueFrom, variable.value ?? '', sourcePath));
     }
-  }
+  });
   return causes;
 }
 

@@ -53,7 +53,7 @@ function validateMounts(
 ): Causes {
   const seen = new Set<string>();
   const causes: StatusCause[] = [];
-  for (const [i, mount] of mounts.entries()) {
+  mounts.forEach((mount, i) => {
     const name = mount.name ?? '';
     const mountPath = mount.mountPath ?? '';
     const namePath = path.index(i).child('name');
@@ -74,7 +74,7 @@ function validateMounts(
     addAll(causes, validateSubPaths(mount, path, i));
     addAll(causes, validatePropagation(mount, path, privileged));
     addAll(causes, validateRecursiveReadOnly(mount, path.child('recursiveReadOnly')));
-  }
+  });
   return causes;
 }
 
@@ -134,6 +134,7 @@ function validateDevices(
   path: FieldPath,
   { volumes, mounts }: DeviceContext,
 ): Causes {
+  if (devices.length === 0) return [];
   const names = new Set<string>();
   const paths = new Set<string>();
   const causes: StatusCause[] = [];

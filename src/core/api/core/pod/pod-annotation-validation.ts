@@ -5,13 +5,18 @@ import { forbidden, invalidValue, type FieldPath } from '../../meta/field-errors
 import { goQuote } from '../../meta/go-quote.ts';
 import { isBlank, sortedEntries, type Causes } from '../field-rules.ts';
 import { validateDescendingPath } from '../path-validation.ts';
-import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX } from './app-armor.ts';
+import { allContainers } from './located-containers.ts';
 import { MIRROR_POD_ANNOTATION } from './mirror-pod.ts';
+import {
+  APP_ARMOR,
+  LOCALHOST_PROFILE_PREFIX,
+  namesProfiles,
+  SECCOMP_CONTAINER,
+  SECCOMP_POD,
+} from './profile-annotations.ts';
 
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 
-const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
-const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
 const SECCOMP_PROFILES = ['runtime/default', 'docker/default', 'unconfined'];
 const APP_ARMOR_PROFILES = ['', 'runtime/default', 'unconfined'];
 
@@ -32,6 +37,7 @@ export function validatePodAnnotations(
   if (cost !== undefined && !isInt32(cost)) {
     causes.push(invalidValue(path.key(DELETION_COST), cost, 'must be a 32bit integer'));
   }
+  if (!namesProfiles(annotations)) return causes;
   addAll(causes, validateSeccompAnnotations(annotations, path));
   addAll(causes, validateAppArmorAnnotations(annotations, spec, path));
   return causes;
@@ -56,8 +62,7 @@ function validateAppArmorAnnotations(
   spec: PodSpec | undefined,
   path: FieldPath,
 ): Causes {
-  const { containers = [], initContainers = [], ephemeralContainers = [] } = spec ?? {};
-  const names = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name);
+  const names = spec ? allContainers(spec).map(({ name }) => name) : [];
   const causes: StatusCause[] = [];
   for (const [key, value] of sortedEntries(annotations)) {
     if (!key.startsWith(APP_ARMOR)) continue;

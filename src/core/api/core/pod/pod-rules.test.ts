@@ -416,3 +416,22 @@ describe('the spec as a whole', () => {
     ]);
   });
 });
+
+test('of two volume sources the same one is refused, in whichever order they are written', () => {
+  const [emptyDir, hostPath] = [{}, { path: '/data' }];
+  const refused = ['spec.volumes[0].hostPath: Forbidden: may not specify more than 1 volume type'];
+  expect(errorsOf(volume({ emptyDir, hostPath }))).toEqual(refused);
+  expect(errorsOf(volume({ hostPath, emptyDir }))).toEqual(refused);
+});
+
+test.each([
+  'seccomp.security.alpha.kubernetes.io/pod',
+  'container.seccomp.security.alpha.kubernetes.io/c',
+  'container.apparmor.security.beta.kubernetes.io/c',
+])('the annotation %s is checked and warned about when it is the only profile', (key) => {
+  const annotated = (value: string) =>
+    create<Pod>('pods', { ...body(), metadata: { annotations: { a: 'b', [key]: value } } });
+  const naming = [expect.stringContaining(key)];
+  expect(annotated('wrong').errors).toEqual(naming);
+  expect(annotated('unconfined').warnings).toEqual(naming);
+});

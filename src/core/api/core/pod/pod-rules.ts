@@ -85,7 +85,8 @@ function mergeLabelKeys({ metadata, spec }: Pod): void {
   for (const { matchLabelKeys, labelSelector } of spec?.topologySpreadConstraints ?? []) {
     addLabelKeys(labelSelector, { keys: matchLabelKeys, operator: 'In', labels });
   }
-  const { podAffinity, podAntiAffinity } = spec?.affinity ?? {};
+  if (!spec?.affinity) return;
+  const { podAffinity, podAntiAffinity } = spec.affinity;
   for (const affinity of [podAffinity, podAntiAffinity]) {
     const terms: PodAffinityTerm[] = [
       ...(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(

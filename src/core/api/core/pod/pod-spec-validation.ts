@@ -38,7 +38,7 @@ import {
   validateHostNetworkPorts,
   validatePodRestartPolicy,
 } from './container-validation.ts';
-import { locatedContainers } from './located-containers.ts';
+import { locatedContainers, type LocatedContainer } from './located-containers.ts';
 import { validatePodSecurityContext } from './security-context-validation.ts';
 import { validateTolerations } from './toleration-validation.ts';
 import { validateTopologySpread } from './topology-spread-validation.ts';
@@ -63,8 +63,9 @@ export function validatePodSpec(
   }
   const valid = new Map<string, Volume>();
   const owner = { podName, isPod, valid };
-  addAll(causes, validateVolumes(spec.volumes ?? [], path.child('volumes'), owner));
-  addAll(causes, validateResourceClaims(spec.resourceClaims ?? [], path.child('resourceClaims')));
+  const { volumes, resourceClaims: claims, topologySpreadConstraints: spread } = spec;
+  if (volumes) addAll(causes, validateVolumes(volumes, path.child('volumes'), owner));
+  if (claims) addAll(causes, validateResourceClaims(claims, path.child('resourceClaims')));
   addAll(causes, validateAllContainers(spec, path, valid));
   addAll(causes, validatePodResources(spec, path.child('resources')));
   addAll(causes, validateHostNetworkPorts(spec, path, isPod));
@@ -75,13 +76,15 @@ export function validatePodSpec(
   if (spec.affinity) addAll(causes, validateAffinity(spec.affinity, path.child('affinity')));
   addAll(causes, validateDnsConfig(spec, path.child('dnsConfig')));
   addAll(causes, validateGates(spec, path));
-  const spreadPath = path.child('topologySpreadConstraints');
-  addAll(causes, validateTopologySpread(spec.topologySpreadConstraints ?? [], spreadPath));
-  addAll(causes, validateHostProcess(spec, path, locatedContainers(spec, path)));
+  if (spread)
+    addAll(causes, validateTopologySpread(spread, path.child('topologySpreadConstraints')));
+  const containers = locatedContainers(spec, path);
+  addAll(causes, validateHostProcess(spec, path, containers));
   addAll(causes, validateHostUsers(spec, path));
   addAll(causes, validateHostnameOverride(spec, path.child('hostnameOverride')));
   addAll(causes, validateNames(spec, path));
   addAll(causes, validateRest(spec, path));
+  addAll(causes, validateFileKeyVolumes(spec, containers));
   return causes;
 }
 
@@ -143,17 +146,18 @@ function validateDnsLists(config: PodDNSConfig, path: FieldPath): Causes {
 
 function validateGates(spec: PodSpec, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
-  for (const [i, { conditionType }] of (spec.readinessGates ?? []).entries()) {
+  spec.readinessGates?.forEach(({ conditionType }, i) => {
     const gatePath = path.child('readinessGates').index(i).child('conditionType');
     addAll(causes, qualifiedName(conditionType ?? '', gatePath));
-  }
+  });
   const seen = new Set<string>();
-  for (const [i, { name = '' }] of (spec.schedulingGates ?? []).entries()) {
+  spec.schedulingGates?.forEach((gate, i) => {
+    const name = gate.name ?? '';
     const gatePath = path.child('schedulingGates').index(i);
     addAll(causes, qualifiedName(name, gatePath));
     if (seen.has(name)) causes.push(duplicate(gatePath, name));
     seen.add(name);
-  }
+  });
   return causes;
 }
 
@@ -227,32 +231,29 @@ function validateHostnameOverride(spec: PodSpec, path: FieldPath): Causes {
 /** Validates serviceAccountName, nodeName, activeDeadlineSeconds, hostname and subdomain. */
 function validateNames(spec: PodSpec, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
-  for (const field of ['serviceAccountName', 'nodeName'] as const) {
-    const name = spec[field];
-    if (!isBlank(name)) addAll(causes, dnsSubdomain(name, path.child(field)));
-  }
+  const { serviceAccountName: account, nodeName, hostname, subdomain } = spec;
+  if (!isBlank(account)) addAll(causes, dnsSubdomain(account, path.child('serviceAccountName')));
+  if (!isBlank(nodeName)) addAll(causes, dnsSubdomain(nodeName, path.child('nodeName')));
   const deadline = spec.activeDeadlineSeconds;
   if (deadline !== undefined) {
     const messages = validateRange(deadline, 1, INT32_MAX);
     addAll(causes, invalidForEach(path.child('activeDeadlineSeconds'), deadline, messages));
   }
-  for (const field of ['hostname', 'subdomain'] as const) {
-    const name = spec[field];
-    if (!isBlank(name)) addAll(causes, dnsLabel(name, path.child(field)));
-  }
+  if (!isBlank(hostname)) addAll(causes, dnsLabel(hostname, path.child('hostname')));
+  if (!isBlank(subdomain)) addAll(causes, dnsLabel(subdomain, path.child('subdomain')));
   return causes;
 }
 
 function validateRest(spec: PodSpec, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   addAll(causes, validateTolerations(spec.tolerations ?? [], path.child('tolerations')));
-  for (const [i, alias] of (spec.hostAliases ?? []).entries()) {
+  spec.hostAliases?.forEach((alias, i) => {
     const aliasPath = path.child('hostAliases').index(i);
     addAll(causes, validateIp(alias.ip, aliasPath.child('ip')));
-    for (const [j, hostname] of (alias.hostnames ?? []).entries()) {
+    alias.hostnames?.forEach((hostname, j) => {
       addAll(causes, dnsSubdomain(hostname, aliasPath.child('hostnames').index(j)));
-    }
-  }
+    });
+  });
   const { priorityClassName, runtimeClassName, preemptionPolicy, overhead } = spec;
   if (!isBlank(priorityClassName)) {
     addAll(causes, dnsSubdomain(priorityClassName, path.child('priorityClassName')));
@@ -271,7 +272,6 @@ function validateRest(spec: PodSpec, path: FieldPath): Causes {
     );
   }
   addAll(causes, validateOs(spec, path));
-  addAll(causes, validateFileKeyVolumes(spec, path));
   return causes;
 }
 
@@ -293,12 +293,12 @@ function validateOs(spec: PodSpec, path: FieldPath): Causes {
  * Checks that the `fileKeyRef` of each environment variable refers to an emptyDir volume of the
  * pod.
  */
-function validateFileKeyVolumes(spec: PodSpec, path: FieldPath): Causes {
+function validateFileKeyVolumes(spec: PodSpec, containers: readonly LocatedContainer[]): Causes {
   const causes: StatusCause[] = [];
-  for (const { container, containerPath } of locatedContainers(spec, path)) {
-    for (const [i, variable] of (container.env ?? []).entries()) {
+  for (const { container, containerPath } of containers) {
+    container.env?.forEach((variable, i) => {
       const name = variable.valueFrom?.fileKeyRef?.volumeName;
-      if (name === undefined) continue;
+      if (name === undefined) return;
       const namePath = containerPath
         .child('env')
         .index(i)
@@ -308,7 +308,7 @@ function validateFileKeyVolumes(spec: PodSpec, path: FieldPath): Causes {
       else if (volume.emptyDir === undefined) {
         causes.push(invalidValue(namePath, name, 'referenced volume must be of type emptyDir'));
       }
-    }
+    });
   }
   return causes;
 }

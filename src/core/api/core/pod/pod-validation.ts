@@ -35,9 +35,9 @@ export function validateMetadataAndSpec(pod: Pod): Causes {
   addAll(causes, validatePodSpec(spec, SPEC, { podName: metadata.name ?? '', isPod: true }));
   if (isBlank(spec.serviceAccountName)) addAll(causes, forbidTokens(spec));
   for (const field of ['containers', 'initContainers'] as const) {
-    for (const [i, container] of (spec[field] ?? []).entries()) {
+    spec[field]?.forEach((container, i) => {
       addAll(causes, validateImageWhitespace(container, SPEC.child(field).index(i)));
-    }
+    });
   }
   return causes;
 }

@@ -9,6 +9,7 @@ import { ipWarnings } from '../service/ip-warnings.ts';
 import { fractionWarnings, volumeWarnings } from '../volume/volume-warnings.ts';
 import { appArmorWarnings } from './app-armor.ts';
 import { locatedContainers, type LocatedContainer } from './located-containers.ts';
+import { namesProfiles, SECCOMP_CONTAINER, SECCOMP_POD } from './profile-annotations.ts';
 import {
   nodeAffinityWarnings,
   nodeSelectorWarnings,
@@ -20,8 +21,6 @@ type Warnings = readonly string[];
 
 const BYTE_RESOURCES = ['memory', 'ephemeral-storage'] as const;
 
-const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
-const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
 const OLD_SECCOMP = 'non-functional in v1.27+; use the "seccompProfile" field instead';
 const OLD_SYSCTLS = 'non-functional in v1.11+; use the "sysctls" field instead';
 const OLD_ANNOTATIONS = [
@@ -53,13 +52,14 @@ export function podTemplateWarnings(template: PodTemplateSpec, path: FieldPath):
   return [...specWarnings({ annotations, spec }, paths, true)];
 }
 
+const POD_PATHS = { spec: fieldPath('spec'), annotations: fieldPath('metadata', 'annotations') };
+
 /** Warnings about a new pod. */
-export function podWarnings({ metadata, spec }: Pod): string[] {
+export function podWarnings({ metadata: { annotations }, spec }: Pod): string[] {
   if (spec === undefined) return [];
-  const paths = { spec: fieldPath('spec'), annotations: fieldPath('metadata', 'annotations') };
-  const { annotations } = metadata;
   // Upstream reports the AppArmor warnings first.
-  return [...appArmorWarnings(annotations, spec), ...specWarnings({ annotations, spec }, paths)];
+  const first = appArmorWarnings(annotations, spec, POD_PATHS.annotations);
+  return [...first, ...specWarnings({ annotations, spec }, POD_PATHS)];
 }
 
 interface Subject {
@@ -73,32 +73,33 @@ interface Paths {
 }
 
 function specWarnings(subject: Subject, paths: Paths, isTemplate = false): Warnings {
-  const { spec } = subject;
-  const affinityPath = paths.spec.child('affinity');
+  const { annotations, spec } = subject;
+  const { nodeSelector, affinity, topologySpreadConstraints: spread, volumes, overhead } = spec;
+  const path = paths.spec;
+  const containers = locatedContainers(spec, path);
   const warnings: string[] = [];
-  addAll(warnings, nodeSelectorWarnings(spec.nodeSelector, paths.spec.child('nodeSelector')));
-  addAll(warnings, nodeAffinityWarnings(spec.affinity, affinityPath));
-  const spreadPath = paths.spec.child('topologySpreadConstraints');
-  addAll(warnings, spreadWarnings(spec.topologySpreadConstraints, spreadPath));
+  if (nodeSelector)
+    addAll(warnings, nodeSelectorWarnings(nodeSelector, path.child('nodeSelector')));
+  if (affinity) addAll(warnings, nodeAffinityWarnings(affinity, path.child('affinity')));
+  if (spread) addAll(warnings, spreadWarnings(spread, path.child('topologySpreadConstraints')));
   for (const [key, message] of OLD_ANNOTATIONS) {
-    if (subject.annotations?.[key] === undefined) continue;
+    if (annotations?.[key] === undefined) continue;
     warnings.push(`${paths.annotations.key(key).toString()}: ${message}`);
   }
-  addAll(warnings, volumeWarnings(spec.volumes ?? [], paths.spec.child('volumes')));
-  addAll(warnings, listWarnings(spec, paths.spec));
-  for (const resource of BYTE_RESOURCES) {
-    addAll(
-      warnings,
-      fractionWarnings(spec.overhead?.[resource], paths.spec.child('overhead').key(resource)),
-    );
+  if (volumes) addAll(warnings, volumeWarnings(volumes, path.child('volumes')));
+  addAll(warnings, listWarnings(spec, path));
+  if (overhead) {
+    for (const resource of BYTE_RESOURCES) {
+      addAll(warnings, fractionWarnings(overhead[resource], path.child('overhead').key(resource)));
+    }
   }
-  addAll(warnings, seccompWarnings(subject, paths));
-  if (isTemplate) addAll(warnings, appArmorWarnings(subject.annotations, spec, paths.annotations));
-  addAll(warnings, containerWarnings(spec, paths.spec));
-  addAll(warnings, portWarnings(spec, paths.spec));
-  addAll(warnings, graceWarnings(spec, paths.spec));
-  addAll(warnings, podAffinityWarnings(spec.affinity, affinityPath));
-  addAll(warnings, addressWarnings(spec, paths.spec));
+  if (namesProfiles(annotations)) addAll(warnings, seccompWarnings(subject, paths));
+  if (isTemplate) addAll(warnings, appArmorWarnings(annotations, spec, paths.annotations));
+  for (const located of containers) addAll(warnings, containerWarnings(located));
+  addAll(warnings, portWarnings(containers));
+  addAll(warnings, graceWarnings(spec, path));
+  if (affinity) addAll(warnings, podAffinityWarnings(affinity, path.child('affinity')));
+  addAll(warnings, addressWarnings(spec, path));
   return warnings;
 }
 
@@ -121,56 +122,56 @@ function seccompWarnings({ annotations, spec }: Subject, paths: Paths): Warnings
 function addressWarnings(spec: PodSpec, path: FieldPath): Warnings {
   const servers = path.child('dnsConfig', 'nameservers');
   const warnings: string[] = [];
-  for (const [i, server] of (spec.dnsConfig?.nameservers ?? []).entries()) {
+  spec.dnsConfig?.nameservers?.forEach((server, i) => {
     addAll(warnings, ipWarnings(server, servers.index(i)));
-  }
-  for (const [i, { ip }] of (spec.hostAliases ?? []).entries()) {
+  });
+  spec.hostAliases?.forEach(({ ip }, i) => {
     addAll(warnings, ipWarnings(ip, path.child('hostAliases').index(i).child('ip')));
-  }
+  });
   return warnings;
 }
 
 function listWarnings(spec: PodSpec, path: FieldPath): Warnings {
   const ips = new Set<string>();
   const warnings: string[] = [];
-  for (const [i, { ip }] of (spec.hostAliases ?? []).entries()) {
+  spec.hostAliases?.forEach(({ ip }, i) => {
     const ipPath = path.child('hostAliases').index(i).child('ip');
     if (ips.has(ip)) warnings.push(`${ipPath.toString()}: duplicate ip ${goQuote(ip)}`);
     ips.add(ip);
-  }
+  });
   const names = new Set<string>();
-  for (const [i, { name = '' }] of (spec.imagePullSecrets ?? []).entries()) {
+  spec.imagePullSecrets?.forEach(({ name = '' }, i) => {
     const namePath = path.child('imagePullSecrets').index(i).child('name').toString();
     if (names.has(name)) warnings.push(`${namePath}: duplicate name ${goQuote(name)}`);
     names.add(name);
-  }
-  for (const [i, { name = '' }] of (spec.imagePullSecrets ?? []).entries()) {
-    if (name !== '') continue;
+  });
+  spec.imagePullSecrets?.forEach(({ name = '' }, i) => {
+    if (name !== '') return;
     const namePath = path.child('imagePullSecrets').index(i).child('name').toString();
     warnings.push(`${namePath}: invalid empty name ""`);
-  }
+  });
   return warnings;
 }
 
-function containerWarnings(spec: PodSpec, path: FieldPath): Warnings {
+function containerWarnings({ container, containerPath }: LocatedContainer): Warnings {
+  const { resources, env } = container;
   const warnings: string[] = [];
-  for (const { container, containerPath } of locatedContainers(spec, path)) {
+  if (resources?.limits || resources?.requests) {
     for (const resource of BYTE_RESOURCES) {
       for (const side of ['limits', 'requests'] as const) {
-        const amount = container.resources?.[side]?.[resource];
         const amountPath = containerPath.child('resources', side).key(resource);
-        addAll(warnings, fractionWarnings(amount, amountPath));
+        addAll(warnings, fractionWarnings(resources[side]?.[resource], amountPath));
       }
     }
-    addAll(warnings, envWarnings(container, containerPath.child('env')));
   }
+  if (env) addAll(warnings, envWarnings(container, containerPath.child('env')));
   return warnings;
 }
 
 function envWarnings(container: LocatedContainer['container'], path: FieldPath): Warnings {
   const names = new Set<string>();
   const warnings: string[] = [];
-  for (const [i, { name, value = '', valueFrom }] of (container.env ?? []).entries()) {
+  container.env?.forEach(({ name, value = '', valueFrom }, i) => {
     const reference = `$(${name})`;
     const extends_ = valueFrom === undefined && value !== reference && value.includes(reference);
     if (names.has(name) && !extends_) {
@@ -180,7 +181,7 @@ function envWarnings(container: LocatedContainer['container'], path: FieldPath):
       );
     }
     names.add(name);
-  }
+  });
   return warnings;
 }
 
@@ -190,11 +191,11 @@ interface SeenPort {
   hostPort: number;
 }
 
-function portWarnings(spec: PodSpec, path: FieldPath): Warnings {
+function portWarnings(containers: readonly LocatedContainer[]): Warnings {
   const seen = new Map<string, SeenPort[]>();
   const warnings: string[] = [];
-  for (const { container, containerPath } of locatedContainers(spec, path)) {
-    for (const [i, port] of (container.ports ?? []).entries()) {
+  for (const { container, containerPath } of containers) {
+    container.ports?.forEach((port, i) => {
       const { hostIP = '', hostPort = 0 } = port;
       if (hostIP !== '' && hostPort === 0) warnings.push(hostIpWarning(port, containerPath, i));
       const own = { path: containerPath.child('ports').index(i).toString(), hostIP, hostPort };
@@ -206,9 +207,9 @@ function portWarnings(spec: PodSpec, path: FieldPath): Warnings {
           warnings.push(`${own.path}: ${problem} port definition with ${other.path}`);
       }
       seen.set(key, [...others, own]);
-    }
+    });
   }
-  addAll(warnings, portNameWarnings(spec, path));
+  addAll(warnings, portNameWarnings(containers));
   return warnings;
 }
 
@@ -227,12 +228,12 @@ function portProblem(own: SeenPort, other: SeenPort): string {
   return own.hostPort === other.hostPort && oneOpen ? 'dangerously ambiguous' : '';
 }
 
-function portNameWarnings(spec: PodSpec, path: FieldPath): Warnings {
+function portNameWarnings(containers: readonly LocatedContainer[]): Warnings {
   const seen = new Map<string, string>();
   const warnings: string[] = [];
-  for (const { container, containerPath } of locatedContainers(spec, path)) {
-    for (const [i, { name }] of (container.ports ?? []).entries()) {
-      if (isBlank(name)) continue;
+  for (const { container, containerPath } of containers) {
+    container.ports?.forEach(({ name }, i) => {
+      if (isBlank(name)) return;
       const own = containerPath.child('ports').index(i).toString();
       const other = seen.get(name);
       if (other === undefined) seen.set(name, own);
@@ -240,7 +241,7 @@ function portNameWarnings(spec: PodSpec, path: FieldPath): Warnings {
         const use = `services and probes that select ports by name will use ${other}`;
         warnings.push(`${own}: duplicate port name ${goQuote(name)} with ${other}, ${use}`);
       }
-    }
+    });
   }
   return warnings;
 }

@@ -45,17 +45,17 @@ export function validatePodSecurityContext(spec: PodSpec, path: FieldPath): Caus
   if (context === undefined) return [];
   const causes: StatusCause[] = [];
   addAll(causes, validateIds(context, path, ['fsGroup', 'runAsUser', 'runAsGroup']));
-  for (const [i, group] of (context.supplementalGroups ?? []).entries()) {
+  context.supplementalGroups?.forEach((group, i) => {
     addAll(
       causes,
       invalidForEach(path.child('supplementalGroups').index(i), group, validateId(group)),
     );
-  }
+  });
   if (spec.shareProcessNamespace === true && spec.hostPID === true) {
     const message = 'ShareProcessNamespace and HostPID cannot both be enabled';
     causes.push(invalidValue(path.child('shareProcessNamespace'), true, message));
   }
-  addAll(causes, validateSysctls(context, spec, path.child('sysctls')));
+  if (context.sysctls) addAll(causes, validateSysctls(context, spec, path.child('sysctls')));
   const changePolicies = ['Always', 'OnRootMismatch'];
   addAll(
     causes,

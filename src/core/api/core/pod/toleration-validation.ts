@@ -16,9 +16,9 @@ const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
 export function validateTolerations(tolerations: readonly Toleration[], path: FieldPath): Causes {
   const causes: StatusCause[] = [];
-  for (const [i, toleration] of tolerations.entries()) {
+  tolerations.forEach((toleration, i) => {
     addAll(causes, validateToleration(toleration, path.index(i)));
-  }
+  });
   return causes;
 }
 

@@ -2,9 +2,11 @@
 // occur twice.
 import type {
   ClusterTrustBundleProjection,
+  ConfigMapProjection,
   DownwardAPIVolumeFile,
   PodCertificateProjection,
   ProjectedVolumeSource,
+  SecretProjection,
   ServiceAccountTokenProjection,
   VolumeProjection,
   StatusCause,
@@ -75,32 +77,30 @@ export function validateProjectedVolume(volume: ProjectedVolumeSource, path: Fie
   const causes: StatusCause[] = [];
   addAll(causes, validateFileMode(volume.defaultMode, path.child('defaultMode')));
   const target: Target = { volumePath: path, files: new Set() };
-  for (const [i, source] of (volume.sources ?? []).entries()) {
+  volume.sources?.forEach((source, i) => {
     const sourcePath = path.child('sources').index(i);
     addAll(causes, validateSource(source, sourcePath, target));
-    if (SOURCES.filter((kind) => source[kind] !== undefined).length > 1) {
+    if (hasSeveralKinds(source)) {
       causes.push(forbidden(sourcePath, 'may not specify more than 1 volume type per source'));
     }
-  }
+  });
   return causes;
+}
+
+function hasSeveralKinds(source: VolumeProjection): boolean {
+  if (Object.keys(source).length < 2) return false;
+  return SOURCES.filter((kind) => source[kind] !== undefined).length > 1;
 }
 
 function validateSource(source: VolumeProjection, path: FieldPath, target: Target): Causes {
   const causes: StatusCause[] = [];
-  for (const kind of ['secret', 'configMap'] as const) {
-    const keyed = source[kind];
-    if (keyed === undefined) continue;
-    const kindPath = path.child(kind);
-    addAll(causes, requiredText(keyed.name, kindPath.child('name')));
-    for (const [i, item] of (keyed.items ?? []).entries()) {
-      addAll(causes, validateKeyToPath(item, kindPath.child('items').index(i)));
-      addAll(causes, uniqueFile(item.path, target, keyed.name));
-    }
-  }
-  for (const file of source.downwardAPI?.items ?? []) {
+  const { secret, configMap, downwardAPI } = source;
+  if (secret) addAll(causes, validateKeyed(secret, path.child('secret'), target));
+  if (configMap) addAll(causes, validateKeyed(configMap, path.child('configMap'), target));
+  downwardAPI?.items?.forEach((file) => {
     addAll(causes, validateDownwardFile(file, path.child('downwardAPI')));
     addAll(causes, uniqueFile(file.path, target));
-  }
+  });
   const { serviceAccountToken, clusterTrustBundle, podCertificate } = source;
   if (serviceAccountToken) {
     addAll(causes, validateToken(serviceAccountToken, path.child('serviceAccountToken'), target));
@@ -114,6 +114,20 @@ function validateSource(source: VolumeProjection, path: FieldPath, target: Targe
   if (podCertificate) {
     addAll(causes, validateCertificate(podCertificate, path.child('podCertificate'), target));
   }
+  return causes;
+}
+
+function validateKeyed(
+  { name, items }: ConfigMapProjection | SecretProjection,
+  path: FieldPath,
+  target: Target,
+): Causes {
+  const causes: StatusCause[] = [];
+  addAll(causes, requiredText(name, path.child('name')));
+  items?.forEach((item, i) => {
+    addAll(causes, validateKeyToPath(item, path.child('items').index(i)));
+    addAll(causes, uniqueFile(item.path, target, name));
+  });
   return causes;
 }
 

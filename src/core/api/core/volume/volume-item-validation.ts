@@ -1,5 +1,6 @@
 // Validates the items and file modes of ConfigMap and Secret volumes.
-import type { KeyToPath } from '../../generated/types.ts';
+import type { KeyToPath, StatusCause } from '../../generated/types.ts';
+import { addAll } from '../../meta/add-all.ts';
 import { invalidValue, type FieldPath } from '../../meta/field-errors.ts';
 import { requiredText, type Causes } from '../field-rules.ts';
 import { validateNonReservedPath } from '../path-validation.ts';
@@ -12,10 +13,11 @@ export function validateFileMode(mode: number | undefined, path: FieldPath): Cau
 
 /** A key and the file it becomes. */
 export function validateKeyToPath(item: KeyToPath, path: FieldPath): Causes {
-  return [
-    ...requiredText(item.key, path.child('key')),
-    ...requiredText(item.path, path.child('path')),
-    ...validateNonReservedPath(item.path ?? '', path.child('path')),
-    ...validateFileMode(item.mode, path.child('mode')),
-  ];
+  const filePath = path.child('path');
+  const causes: StatusCause[] = [];
+  addAll(causes, requiredText(item.key, path.child('key')));
+  addAll(causes, requiredText(item.path, filePath));
+  addAll(causes, validateNonReservedPath(item.path ?? '', filePath));
+  addAll(causes, validateFileMode(item.mode, path.child('mode')));
+  return causes;
 }

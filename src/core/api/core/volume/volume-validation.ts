@@ -64,7 +64,7 @@ function legacy(kind: string): readonly [string, SourceCheck] {
 }
 
 /** Sources in validation order. If two are set, the later one is reported. */
-const SOURCES: readonly (readonly [string, SourceCheck])[] = [
+const SOURCES = new Map<string, SourceCheck>([
   ['emptyDir', emptyDir],
   ['hostPath', ({ hostPath }, path) => validateHostPath(hostPath, path)],
   legacy('gitRepo'),
@@ -95,7 +95,15 @@ const SOURCES: readonly (readonly [string, SourceCheck])[] = [
   ['csi', csi],
   ['ephemeral', ephemeral],
   ['image', image],
-];
+]);
+
+/** The sources that a volume has, in validation order. */
+function sourcesOf(volume: Volume): string[] {
+  const own = Object.keys(volume).filter(
+    (field) => SOURCES.has(field) && Reflect.get(volume, field) !== undefined,
+  );
+  return own.length < 2 ? own : [...SOURCES.keys()].filter((source) => own.includes(source));
+}
 
 /**
  * Validates all volumes. `valid` collects the volumes without errors, which are the only ones that
@@ -111,8 +119,8 @@ export function validateVolumes(
     if (source !== undefined && owner.podName !== '') created.add(`${owner.podName}-${name}`);
   }
   const found: StatusCause[] = [];
-  for (const [i, volume] of volumes.entries()) {
-    const causes = [...validateVolume(volume, path.index(i), owner)];
+  volumes.forEach((volume, i) => {
+    const causes = validateVolume(volume, path.index(i), owner);
     addAll(found, causes);
     if (causes.length === 0) owner.valid.set(volume.name, volume);
     const claimName = volume.persistentVolumeClaim?.claimName;
@@ -121,7 +129,7 @@ export function validateVolumes(
       const message = 'must not reference a PVC that gets created for an ephemeral volume';
       found.push(invalidValue(claimPath, claimName, message));
     }
-  }
+  });
   return found;
 }
 
@@ -133,8 +141,8 @@ function validateVolume(
   const name = volume.name ?? '';
   let found = false;
   const causes: StatusCause[] = [];
-  for (const [source, check] of SOURCES) {
-    if (Reflect.get(volume, source) === undefined) continue;
+  for (const source of sourcesOf(volume)) {
+    const check = SOURCES.get(source)!;
     const odd = IRREGULAR_FIELD_NAMES[source] ?? {};
     if (found) {
       causes.push(

@@ -40,13 +40,14 @@ export function deprecatedSourceWarnings(
 /** Warnings about the volumes at `path`. */
 export function volumeWarnings(volumes: readonly Volume[], path: FieldPath): Warnings {
   const warnings: string[] = [];
-  for (const [i, volume] of volumes.entries()) {
+  volumes.forEach((volume, i) => {
     const volumePath = path.index(i);
     addAll(warnings, deprecatedSourceWarnings(volume, volumePath));
     const claim = volume.ephemeral?.volumeClaimTemplate?.spec;
+    if (!claim) return;
     const claimPath = volumePath.child('ephemeral', 'volumeClaimTemplate', 'spec');
-    if (claim) addAll(warnings, claimSpecWarnings(claim, claimPath));
-  }
+    addAll(warnings, claimSpecWarnings(claim, claimPath));
+  });
   for (const volume of volumes) addAll(warnings, overlapWarnings(volume));
   return warnings;
 }
@@ -86,8 +87,9 @@ function overlapWarnings(volume: Volume): Warnings {
   if (configMap?.items) look(`ConfigMap ${goQuote(configMap.name ?? '')}`, configMap.items);
   if (secret?.items) look(`Secret ${goQuote(secret.secretName ?? '')}`, secret.items);
   if (downwardAPI?.items) look('DownwardAPI', downwardAPI.items);
+  if (!projected?.sources) return warnings;
   const all = new FileTree();
-  for (const source of projected?.sources ?? []) {
+  for (const source of projected.sources) {
     if (Object.values(source).every((member) => member === undefined)) {
       warnings.push(`volume ${goQuote(name)} (Projected) has no sources provided`);
     } else {

@@ -1,5 +1,6 @@
 // The checks of AppArmor and seccomp profiles, of both levels.
 import { goQuote } from '../../../meta/go-quote.ts';
+import { APP_ARMOR, SECCOMP_CONTAINER, SECCOMP_POD } from '../profile-annotations.ts';
 import {
   containersOf,
   containersWhere,
@@ -15,9 +16,6 @@ import {
 } from './pod-check.ts';
 
 const TYPES: readonly string[] = ['RuntimeDefault', 'Localhost'];
-const APPARMOR_PREFIX = 'container.apparmor.security.beta.kubernetes.io/';
-const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
-const SECCOMP_PREFIX = 'container.seccomp.security.alpha.kubernetes.io/';
 /** The minor version since which seccomp profiles are fields. */
 const SECCOMP_FIELDS = 19;
 /** The minor version since which Windows pods are exempt from Linux-only checks. */
@@ -51,7 +49,7 @@ function findAppArmor(pod: CheckedPod): Finding | undefined {
   const own = pod.spec.securityContext?.appArmorProfile;
   const bad = containersWhere(pod, ({ appArmorProfile }) => isBad(appArmorProfile));
   const annotations = Object.entries(pod.annotations)
-    .filter(([key, value]) => key.startsWith(APPARMOR_PREFIX) && !isAllowedAppArmor(value))
+    .filter(([key, value]) => key.startsWith(APP_ARMOR) && !isAllowedAppArmor(value))
     .map(([key, value]) => `${key}=${goQuote(value)}`)
     .sort();
   const setters = [
@@ -97,7 +95,7 @@ function findMissingSeccomp(pod: CheckedPod): Finding | undefined {
 }
 
 function findSeccompAnnotations(pod: CheckedPod): Finding | undefined {
-  const keys = [SECCOMP_POD, ...containersOf(pod).map(({ name }) => SECCOMP_PREFIX + name)];
+  const keys = [SECCOMP_POD, ...containersOf(pod).map(({ name }) => SECCOMP_CONTAINER + name)];
   const bad = keys.flatMap((key) => {
     const value = pod.annotations[key];
     return value === undefined || isAllowedSeccomp(value) ? [] : [`${key}=${goQuote(value)}`];
