@@ -23,7 +23,6 @@ const libraries = [
   'commander',
   'dns-packet',
   'fast-json-patch',
-  'fzstd',
   'ignore',
   'node-sqlite3-wasm',
   're2js',
@@ -31,6 +30,7 @@ const libraries = [
   'undici',
   'ws',
   'yaml',
+  'zstddec',
 ];
 const decisionRecord = 'docs/decisions/0007-runtime-dependencies.md';
 
