@@ -9,7 +9,29 @@ import { fittedTable } from './fitted-table.ts';
 export const printUntrusted = (text: string): void =>
   void process.stdout.write(text.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
 
-/** The same for sentences, which a terminal gets wrapped. */
+const BATCH_LENGTH = 64 * 1024;
+
+/**
+ * Prints many short texts in few writes, each of which is a system call. A batch is printed when it
+ * is full, or when the caller waits for something else.
+ */
+export function batchPrinter() {
+  let batch = '';
+  let idle: NodeJS.Immediate | undefined;
+  const flush = (): void => {
+    clearImmediate(idle);
+    if (batch !== '') printUntrusted(batch);
+    [batch, idle] = ['', undefined];
+  };
+  const add = (text: string): void => {
+    idle ??= setImmediate(flush);
+    batch += text;
+    if (batch.length >= BATCH_LENGTH) flush();
+  };
+  return { add, flush };
+}
+
+/** Prints sentences, which a terminal gets wrapped. */
 export const printFitted = (text: string): void =>
   printUntrusted(wrapText(text, columnsOf(process.stdout)));
 

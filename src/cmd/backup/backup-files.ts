@@ -5,7 +5,12 @@ import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
 import { displayPath } from '../../tools/backup/format/file-paths.ts';
 import type { BackupArchiveEntry } from '../../tools/backup/format/visit-archive.ts';
-import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
+import {
+  batchPrinter,
+  printJson,
+  printUntrusted as print,
+  type OutputOption,
+} from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { sameCommandForBackup } from './source-options.ts';
 
@@ -49,17 +54,30 @@ export async function printFiles(from: string, set: string | undefined, options:
       : `The files of ${files.backup}:\n`,
   );
   let separator = '\n';
-  await visitSelected(files, source, (entry) => {
-    print(isJson ? separator + jsonOf(entry) : lineOf(entry));
-    separator = ',\n';
-    return undefined;
-  });
+  const lines = batchPrinter();
+  try {
+    await visitSelected(files, source, (entry) => {
+      lines.add(isJson ? separator + jsonOf(entry) : lineOf(entry));
+      separator = ',\n';
+      return undefined;
+    });
+  } finally {
+    lines.flush();
+  }
   if (isJson) print('\n]}\n');
 }
 
+/** Formatting a date is slow, and files that follow each other often have the same one. */
+let lastModified = { second: NaN, text: '' };
+
 function modifiedOf({ attributes }: BackupArchiveEntry): string {
-  const modified = new Date(Number.parseFloat(attributes.mtime) * 1000);
-  return Number.isNaN(modified.getTime()) ? '' : modified.toISOString().replace(/\.\d+/, '');
+  const second = Math.floor(Number.parseFloat(attributes.mtime));
+  if (second !== lastModified.second) {
+    const date = new Date(second * 1000);
+    const text = Number.isNaN(date.getTime()) ? '' : date.toISOString().replace(/\.\d+/, '');
+    lastModified = { second, text };
+  }
+  return lastModified.text;
 }
 
 const targetOf = ({ type, root, linkName }: BackupArchiveEntry) =>
@@ -79,11 +97,12 @@ function jsonOf(entry: BackupArchiveEntry): string {
 
 function lineOf(entry: BackupArchiveEntry): string {
   const { path, type, bytes } = entry;
-  const endings: Partial<Record<typeof type, string>> = {
-    directory: '/',
-    symlink: ` -> ${targetOf(entry) || '?'}`,
-    link: ` (a hard link to ${targetOf(entry)})`,
-  };
   const size = type === 'file' ? `${bytes ?? ''}` : '';
-  return `${size.padStart(13)}  ${modifiedOf(entry).padEnd(20)}  ${displayPath(path + (endings[type] ?? ''))}\n`;
+  return `${size.padStart(13)}  ${modifiedOf(entry).padEnd(20)}  ${displayPath(path + endingOf(entry))}\n`;
+}
+
+function endingOf(entry: BackupArchiveEntry): string {
+  if (entry.type === 'symlink') return ` -> ${targetOf(entry) || '?'}`;
+  if (entry.type === 'link') return ` (a hard link to ${targetOf(entry)})`;
+  return entry.type === 'directory' ? '/' : '';
 }

@@ -76,15 +76,14 @@ export class TarReader {
   }
 
   write(chunk: Buffer): void {
-    let rest = chunk;
-    while (rest.length > 0 && !this.#ended) {
-      const length = Math.min(rest.length, this.#dataLeft || this.#paddingLeft || this.#missing);
-      const part = rest.subarray(0, length);
-      rest = rest.subarray(length);
+    for (let at = 0; at < chunk.length && !this.#ended;) {
+      const wanted = this.#dataLeft || this.#paddingLeft || this.#missing;
+      const length = Math.min(chunk.length - at, wanted);
       this.#position += length;
-      if (this.#dataLeft > 0) this.#data(part);
+      if (this.#dataLeft > 0) this.#data(chunk.subarray(at, at + length));
       else if (this.#paddingLeft > 0) this.#paddingLeft -= length;
-      else this.#collect(part);
+      else this.#collect(chunk.subarray(at, at + length));
+      at += length;
     }
   }
 
