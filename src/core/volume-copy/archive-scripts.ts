@@ -87,8 +87,18 @@ exit 0`;
 const step = (name: string, command: string) =>
   `{ ${command} || echo "${FAILURE_LINE_PREFIX}${name}" >&2; }`;
 
+/**
+ * OpenSSL uses the processor's SHA instructions, which many builds of `sha1sum` do not. The trial
+ * run finds an OpenSSL that is missing or refuses SHA-1.
+ */
+const BULK_SHA1 =
+  'if openssl dgst -sha1 -r </dev/null >/dev/null 2>&1; then openssl dgst -sha1 -r; else sha1sum; fi';
+/** For less data than this, starting OpenSSL takes about as long as it saves. */
+const BULK_BYTES = 32 * 2 ** 20;
+
 /** Copies its input to its output, and reports the digest of what passed. */
-const withDigest = (mark: string) => `{ { ${step('tee', 'tee /dev/fd/3')} 3>&1 >&4 | sha1sum | {
+const withDigest = (mark: string, { isBulk } = { isBulk: true }) =>
+  `{ { ${step('tee', 'tee /dev/fd/3')} 3>&1 >&4 | ${isBulk ? BULK_SHA1 : 'sha1sum'} | {
   read -r sum _; echo "${mark}$sum" >&2; }; } 4>&1; }`;
 
 const pipeline = (...steps: readonly (string | false | undefined)[]) =>
@@ -132,13 +142,16 @@ export const findPruneExpression = (paths: readonly string[]) =>
 export function listScript(path: string, excluded: readonly string[] = []): string {
   const skipped = `-path ./${STAGING_DIRECTORY} $([ "$(id -u)" = 0 ] || echo -o -path ./lost+found)`;
   const find = `find . -xdev \\( ${skipped} \\) -prune -o ${findPruneExpression(excluded)} ! -type s -printf '%y %n %i %C@ %T@ %s %p\\0'`;
-  return `cd ${path} || exit\n${pipeline(step('find', find), withDigest(DIGEST_LINE_PREFIX))}`;
+  const digest = withDigest(DIGEST_LINE_PREFIX, { isBulk: false });
+  return `cd ${path} || exit\n${pipeline(step('find', find), digest)}`;
 }
 
 /** Some files of a volume. The archives of all selections, joined, are one tar archive. */
 export interface FileSelection {
   /** Each name ends with a NUL. */
   readonly names: Buffer;
+  /** The size of the files. */
+  readonly bytes: number;
   /** Only the last archive has the zeros that end a tar archive. */
   readonly isLast: boolean;
 }
@@ -157,7 +170,7 @@ export interface SelectionOutput {
  */
 export function packSelection(
   path: string,
-  { names, isLast }: FileSelection,
+  { names, bytes, isLast }: FileSelection,
   { compression, withContentDigest }: SelectionOutput,
 ): { script: string; input: Buffer } {
   const tar = `${TAR_CREATE} --no-recursion --no-unquote --null`;
@@ -167,12 +180,13 @@ size=\${size##*Total bytes written: }
 root=$(LC_ALL=C ${tar} --file=- . 2>/dev/null | ${copy('512')} | sha1sum)`;
   const cut = `{ ${copy('$((${size%% *} - 1024))')} && [ "$(${copy('512')} | sha1sum)" = "$root" ] || {
   echo 'files changed while they were being read' >&2; echo "${FAILURE_LINE_PREFIX}cut" >&2; }; cat >/dev/null; }`;
+  const isBulk = bytes >= BULK_BYTES;
   const script = pipeline(
     step('tar', `${tar} ${IN_RECORDS} ${WITH_CHECKPOINTS} --file=- --files-from=-`),
     !isLast && cut,
-    withContentDigest && withDigest(CONTENT_DIGEST_LINE_PREFIX),
+    withContentDigest && withDigest(CONTENT_DIGEST_LINE_PREFIX, { isBulk }),
     compress(compression) ?? 'cat >/dev/null',
-    withDigest(DIGEST_LINE_PREFIX),
+    withDigest(DIGEST_LINE_PREFIX, { isBulk: isBulk && compression !== undefined }),
     // Combine the output into larger writes with dd, because tee writes 8 KiB at a time and each
     // write may become a separate message through the API server.
     step('dd', 'dd bs=256K iflag=fullblock status=none'),

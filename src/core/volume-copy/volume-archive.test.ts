@@ -255,6 +255,18 @@ describe('archives', skipFor(noGnuPrograms), () => {
     await restore();
   });
 
+  it.for([
+    ['sha1sum', 'openssl'],
+    ['openssl', 'sha1sum'],
+  ] as const)('the digests come from %s if %s fails', async ([working, failing], context) => {
+    skipWithout(context, [working]);
+    mkdirSync(at('bin'));
+    writeFileSync(at(`bin/${failing}`), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+    const shell = localShell({ path: at('bin') });
+    await write(shell, await read(shell));
+    expect(readFileSync(at('to/file'), 'utf8')).toBe('content');
+  });
+
   it('an image without GNU tar is refused', async () => {
     writeFileSync(at('to/tar'), '#!/bin/sh\necho "tar (busybox) 1.37.0"', { mode: 0o755 });
     await expect(checkTools(localShell({ path: at('to') }), ['tar'])).rejects.toThrow('no GNU tar');

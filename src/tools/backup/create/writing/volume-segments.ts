@@ -23,8 +23,6 @@ export const reliableCtimeBefore = (frozenMs: number) =>
   Math.floor(frozenMs / 1000) - SETTLED_SECONDS;
 
 export interface VolumeSegment extends FileSelection {
-  /** The size of its files. */
-  readonly bytes: number;
   /** A digest of names, sizes and modification times. If it differs, the segment has changed. */
   readonly listing: string;
   /**
