@@ -1,30 +1,52 @@
 // Each write is a system call, so `backup files` must not make one for each file.
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { printFiles } from '../../src/cmd/backup/backup-files.ts';
-import { rawEntry, type Visitor } from '../../src/tools/backup/format/visit-archive.ts';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { expect, onTestFinished, test } from 'vitest';
+import { encodeEntry } from '../../src/core/archive/tar-encode.ts';
+import { formatSums, sha256 } from '../../src/tools/backup/format/backup-format.ts';
+import { folderLocation } from '../../src/tools/backup/storage/folder-location.ts';
 
-vi.mock('../../src/tools/backup/files/backup-files.ts', () => ({
-  openFiles: async () => ({ backup: 'nightly' }),
-  async visitSelected(_files: unknown, _source: unknown, visit: Visitor) {
-    for (let file = 0; file < 10_000; file++) {
-      const entry = rawEntry(`data-db-0/order-${file}`, file);
-      visit({ ...entry, attributes: { ...entry.attributes, mtime: `${file / 4}` } });
-    }
-    throw new Error('the next part is damaged');
-  },
-}));
+/** Marks each write of the command with a leading NUL. */
+const MARK_WRITES = `const write = process.stdout.write.bind(process.stdout);
+  process.stdout.write = (text, ...rest) => write(text && '\\0' + text, ...rest);`;
 
-test('`backup files` prints 10,000 files in ten writes, also before an error', async () => {
-  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  onTestFinished(() => write.mockRestore());
-  await expect(printFiles('backups', undefined, {})).rejects.toThrow('damaged');
-  const texts = write.mock.calls.map(([text]) => text);
-  expect(texts.length).toBeLessThanOrEqual(1 + 10);
-  const lines = texts.join('').trimEnd().split('\n').slice(1);
-  expect(lines).toHaveLength(10_000);
+/** The archive has an invalid header after its files. */
+async function storeDamagedBackup(folder: string, count: number): Promise<void> {
+  const headers = Array.from({ length: count }, (_, file) => {
+    const attributes = { mode: 0o600, uid: 0, gid: 0, mtime: `${Math.floor(file / 4)}` };
+    return encodeEntry({ name: `order-${file}`, type: 'file', linkName: '', attributes, size: 0 });
+  });
+  const archive = Buffer.concat([...headers, Buffer.alloc(512, 'x')]);
+  const files = Object.entries({
+    'backup.yaml': Buffer.from('{format: 1, set: shop/db}'),
+    'objects.yaml': Buffer.from(''),
+    'volumes/shop/data.tar.gz.000000': gzipSync(archive),
+  });
+  const draft = await folderLocation(folder, Date.now).create('20261221T020000.000Z-shop.db');
+  for (const [file, content] of files) await draft.write(file, content);
+  const sums = new Map(files.map(([file, content]) => [file, sha256(content)]));
+  await draft.finish(Buffer.from(formatSums(sums)));
+}
+
+test('`backup files` prints many files in each write, and all before an error', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ordinal-budget-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  await storeDamagedBackup(folder, 1000);
+  const preload = `--import=data:text/javascript,${encodeURIComponent(MARK_WRITES)}`;
+  const args = [preload, 'bin/ordinal.js', 'backup', 'files', folder];
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  expect(stderr).toContain('ORD_BACKUP_DAMAGED');
+  const writes = stdout.split('\0').slice(1);
+  // At most one for each 16 KiB of the archive.
+  expect(writes.length).toBeLessThanOrEqual(35);
+  const lines = writes.join('').trimEnd().split('\n').slice(1);
+  expect(lines).toHaveLength(1000);
   expect([lines[3], lines[4], lines.at(-1)]).toEqual([
-    '            3  1970-01-01T00:00:00Z  data-db-0/order-3',
-    '            4  1970-01-01T00:00:01Z  data-db-0/order-4',
-    '         9999  1970-01-01T00:41:39Z  data-db-0/order-9999',
+    '            0  1970-01-01T00:00:00Z  data/order-3',
+    '            0  1970-01-01T00:00:01Z  data/order-4',
+    '            0  1970-01-01T00:04:09Z  data/order-999',
   ]);
 });

@@ -1,14 +1,7 @@
 // Both ends of a copy in this process, on real directories.
 import { execFileSync } from 'node:child_process';
-import {
-  lstatSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import fs, { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -22,10 +15,16 @@ import { runReceiver } from './receiver.ts';
 import { runSender } from './sender.ts';
 import { BATCH_FILES } from './volumes.ts';
 
-vi.mock('node:fs', async (original) => {
-  const real = await original<{ lstatSync: typeof lstatSync }>();
-  return { ...real, lstatSync: vi.fn(real.lstatSync) };
-});
+/** `vi.mock` would miss modules that another test file has loaded in this worker. */
+function spyOnLstat() {
+  const spy = vi.spyOn(fs, 'lstatSync');
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+  return spy;
+}
 
 let from = '';
 let to = '';
@@ -156,11 +155,8 @@ describe('a copy', skipFor(noGnuPrograms), () => {
 
   test('sends a mode that changed in the same tick as the first listing', async () => {
     prepare('echo x >file; chmod 644 file');
-    const real = vi.mocked(lstatSync).getMockImplementation()!;
-    onTestFinished(() => void vi.mocked(lstatSync).mockImplementation(real));
-    vi.mocked(lstatSync).mockImplementation((...call) =>
-      Object.assign(real(...call)!, { ctimeNs: 0n }),
-    );
+    const real = fs.lstatSync;
+    spyOnLstat().mockImplementation((...call) => Object.assign(real(...call)!, { ctimeNs: 0n }));
     const pass = startCopy(undefined, () => void shell(from, 'chmod 600 file'));
     await pass(false);
     await pass(true);
@@ -170,10 +166,11 @@ describe('a copy', skipFor(noGnuPrograms), () => {
   test('looks at each file once in an early pass, and twice in the last', async () => {
     prepare('seq 1000 | split -l 1 -a 3');
     const pass = startCopy();
+    const lstat = spyOnLstat();
     const looksOf = async (isLast: boolean) => {
-      vi.mocked(lstatSync).mockClear();
+      lstat.mockClear();
       expect(await pass(isLast)).toMatchObject({ totalBytes: 3893 });
-      return Math.round(vi.mocked(lstatSync).mock.calls.length / 1000);
+      return Math.round(lstat.mock.calls.length / 1000);
     };
     // The receiver also looks at each new file, for its owner.
     expect([await looksOf(false), await looksOf(false), await looksOf(true)]).toEqual([2, 1, 2]);
