@@ -56,10 +56,13 @@ export function archiveVisitor({ root, paths, begin }: ArchiveVisitOptions) {
     sink = undefined;
   };
   const reader = new TarReader({
-    entry({ name, size, ...rest }) {
+    // Naming the fields is several times as fast as a spread.
+    entry({ name, size, type, linkName, attributes, sparse }) {
       const path = tidyPath(`${root}/${name}`);
-      if (rest.type !== 'directory') open.delete(path);
-      sink = begin({ ...rest, root, path, bytes: Number(rest.sparse?.['realsize'] ?? size) });
+      if (type !== 'directory') open.delete(path);
+      const bytes = Number(sparse?.['realsize'] ?? size);
+      const entry = { root, path, type, linkName, attributes, bytes };
+      sink = begin(sparse ? { ...entry, sparse } : entry);
       if (size === 0) end();
     },
     data: (piece) => sink?.write(piece),
