@@ -170,7 +170,7 @@ export const cases: Readonly<Record<string, Case>> = {
       /^NoMajority: 1 of 3 voting members respond.*continue from shop-1/,
     );
     expect(votes).toBe('0:0 1:0 2:0');
-    const [, key = '', token] = /--overwrite (\S+)=(\S+)$/.exec(message) ?? [];
+    const [, key = '', token] = /--overwrite (\S+)=(\S+)`$/.exec(message) ?? [];
     await db.change({ members: 3 }, { annotations: { [key]: 'yes' } });
     await db.says(/^NoMajority/);
     expect((await db.at('shop-1', readReport)).state).toBe('SECONDARY');
@@ -297,7 +297,7 @@ export const cases: Readonly<Record<string, Case>> = {
     await copy.delete();
 
     await copy.create({ members: 1, restoreFrom: 'shop-godo' });
-    const { message } = await copy.says(/^RestoreBlocked: .*pvc\/data-copy-0$/, 'Stalled');
+    const { message } = await copy.says(/^RestoreBlocked: .*pvc\/data-copy-0`$/, 'Stalled');
     await copy.deleteAsAdvised(message);
     await copy.says(/^SnapshotNotFound: VolumeSnapshot shop-godo/);
     await copy.change({ restoreFrom: 'shop-good' });

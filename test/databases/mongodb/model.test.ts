@@ -134,7 +134,7 @@ test('after a repair, members with lost writes cannot rejoin until their PVCs ar
   await freeze(['shop-0', 'shop-1'], true);
   await freeze(['shop-2'], false);
   const { message } = await db.says(/^NoMajority: .*continue from shop-2/);
-  const [, key = '', token] = /--overwrite (\S+)=(\S+)$/.exec(message) ?? [];
+  const [, key = '', token] = /--overwrite (\S+)=(\S+)`$/.exec(message) ?? [];
   await db.change({}, { annotations: { [key]: token } });
   await db.says(/^Waiting: shop-0 does not respond/);
 

@@ -85,7 +85,7 @@ test('replicas that another manager owns stay, and a missing ConfigMap is named'
 
 test('a converted release is forecast with its conversion', async (context) => {
   const { run, helm, plan, upgrade } = await installed(context);
-  expect((await run('adopt', 'sts/db')).stderr).toMatch(/ordinal\s+integration\s+helm/);
+  expect((await run('adopt', 'sts/db')).stderr).toMatch(/ordinal\S* integration helm DIR`/);
   expect(await run('integration', 'helm', 'plugin')).toMatchObject({ code: 0 });
   expect(await helm('plugin', 'install', './plugin')).toMatchObject({ code: 0 });
   expect((await plan()).stdout).toMatch(
