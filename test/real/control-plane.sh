@@ -4,12 +4,10 @@ set -euo pipefail
 dir=$1
 source "$(dirname "$0")/shell-library.sh"
 
-mount -t tmpfs tmpfs /run
+mount_own_run
 # Volumes are mounted here and propagate to the nodes.
 mount -t tmpfs tmpfs "$dir/volumes"
 mount --make-shared "$dir/volumes"
-echo 'nameserver 127.0.0.1' >"$dir/resolv.conf"
-mount --bind "$dir/resolv.conf" /etc/resolv.conf
 hostname control
 ip link set lo up
 ip link add lan type bridge

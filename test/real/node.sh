@@ -61,7 +61,7 @@ mount_file_systems() {
   mkdir -p "$home"/{lib,log,cni,sysctl}
   mount --bind "$home/lib" /var/lib
   mount --bind "$home/log" /var/log
-  mount -t tmpfs tmpfs /run
+  mount_own_run
   # The kubelet would set these for the whole machine, so it gets copies.
   for file in vm/overcommit_memory vm/panic_on_oom kernel/panic kernel/panic_on_oops kernel/keys/root_maxkeys kernel/keys/root_maxbytes; do
     cat "/proc/sys/$file" >"$home/sysctl/${file##*/}"
@@ -113,6 +113,7 @@ clusterDomain: cluster.local
 resolvConf: ''
 volumePluginDir: /run/flex
 failSwapOn: false
+failCgroupV1: false # the default is true from Kubernetes 1.35 on
 oomScoreAdj: 0
 maxOpenFiles: $(ulimit -n)
 imageGCHighThresholdPercent: 100 # images cannot be pulled again

@@ -37,6 +37,16 @@ keep_running() { # NAME COMMAND...
   done
 }
 
+# Hides the machine's /run and its name servers. On Ubuntu, /etc/resolv.conf is a link into /run.
+mount_own_run() {
+  local target
+  target=$(realpath -m /etc/resolv.conf)
+  mount -t tmpfs tmpfs /run
+  echo 'nameserver 127.0.0.1' >/run/own-resolv.conf
+  [[ $target != /run/* ]] || install -D /dev/null "$target"
+  mount --bind /run/own-resolv.conf "$target"
+}
+
 # DIR/pid has the PID of `unshare`, as seen from where it was started. Its child is process 1 of the namespaces.
 init_of() {
   local pid
