@@ -58,7 +58,7 @@ runs:
     - name: Restore the checkpoint
       id: cache
       if: inputs.command == 'up' && inputs.key != ''
-      uses: actions/cache/restore@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/ordinal.checkpoint
         key: ordinal-${{ runner.arch }}-${{ inputs.key }}
@@ -86,7 +86,7 @@ runs:
         fi
     - name: Cache the checkpoint
       if: inputs.command == 'up' && inputs.key != '' && steps.cache.outputs.cache-hit != 'true'
-      uses: actions/cache/save@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/ordinal.checkpoint
         key: ordinal-${{ runner.arch }}-${{ inputs.key }}

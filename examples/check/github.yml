@@ -7,10 +7,10 @@ jobs:
   check:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+      - uses: actions/checkout@v7
         with: { ref: '${{ github.base_ref }}', path: previous }
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with: { node-version: 22, cache: npm }
       - run: npm ci
       # Without root, node-loss and disk-full are skipped.
@@ -18,5 +18,5 @@ jobs:
           sudo env "PATH=$PATH" npx ordinalset check --chart ./chart --previous ./previous/chart
           --workload postgres --junit check.xml --html check.html
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with: { name: check, path: 'check.*' }

@@ -8,6 +8,6 @@ jobs:
   lint:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: OWNER/ordinal@main # the repository from which you install Ordinal
         with: { command: lint }
