@@ -15,6 +15,7 @@ import {
   addressOf,
   containersOf,
   hasGnuTar,
+  onceAt,
   play,
   refusalWith,
   setOf,
@@ -269,6 +270,27 @@ test.skipIf(!hasGnuTar)(
       await setReady('True');
       await app.backUp({ to, keep: 1 });
       expect(files()).toEqual(['db.tar']);
+    }),
+);
+
+test.skipIf(!hasGnuTar)(
+  'a crashing member is not taken for ready just after a backup has restarted it',
+  () =>
+    play(async (app) => {
+      const to = join(app.stage.directory, 'db.tar');
+      const files = () => readdirSync(app.stage.directory).filter((name) => name.endsWith('.tar'));
+      await app.start();
+      await app.backUp({ to, withoutSnapshots: true });
+      await app.backUp({ to, withoutSnapshots: true });
+      expect(files()).toEqual(['db.tar']);
+      const status = { conditions: [{ type: 'Ready', status: 'False' }] };
+      await app.site.patch(addressOf('Pod', 'db-0'), { status }, '/status');
+      // Its successor is ready at once, as a container without a probe is until it crashes.
+      await app.backUp(
+        { to, withoutSnapshots: true },
+        onceAt(/^after DELETE .*\/jobs\//, app.settle),
+      );
+      expect(files()).toHaveLength(2);
     }),
 );
 

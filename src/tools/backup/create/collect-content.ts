@@ -38,6 +38,8 @@ export async function collectContent(
   const facts = output.idleWork?.add(readFacts) ?? readFacts;
   const continuesAfterFailure = !set || set.kind === 'Namespace';
   const wanted = { objects, output, mayOmit, continuesAfterFailure, options };
+  const mayStop = options.withoutSnapshots || options.allowDowntime;
+  const unreadyBefore = mayStop ? await readUnreadyScopes(cluster.client, objects) : [];
   const { missing, absent, ...data } = await collectData(cluster, wanted, work);
   const leftOut = [...selected.leftOut, ...missing.values(), ...absent, ...output.leftOut.values()];
   const isStored = (key: string) =>
@@ -45,7 +47,7 @@ export async function collectContent(
   const claims = objects.filter((object) => isClaim(object) && isStored(keyOf(object))).map(uidOf);
   for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
   const notes = [...selected.notes, ...data.notes];
-  const unready = await readUnreadyScopes(cluster.client, objects);
+  const unready = await readUnreadyScopes(cluster.client, objects, unreadyBefore);
   const details = {
     ...(unready.length > 0 && { unready }),
     ...(notes.length > 0 && { notes }),

@@ -7,6 +7,7 @@ import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
 import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { readyLongEnoughAtMs } from '../../../core/workload/plan/working-pods.ts';
 import { localMembersOf } from '../../stops/plan/other-members.ts';
 import { scopeName } from '../format/backup-format.ts';
 import { byNamespace } from '../objects/claim-users.ts';
@@ -15,10 +16,15 @@ import { listPods } from '../objects/list-pods.ts';
 import { setKeyOf } from '../objects/set-name.ts';
 import { isReadyWithoutCrashLoop } from './plan/stopping.ts';
 
-/** The scopes of the sets and Deployments among `objects` that have PVCs and lack a ready pod. */
+/**
+ * The scopes of the sets and Deployments among `objects` that have PVCs and lack a ready pod. The
+ * pods of a scope in `unreadyBefore` must have stayed ready for a while: a stop resets the restart
+ * count of a crashing pod, and without a probe its successor is ready until it crashes too.
+ */
 export async function readUnreadyScopes(
   client: Client,
   objects: readonly KubernetesObject[],
+  unreadyBefore: readonly string[] = [],
 ): Promise<string[]> {
   const scopes: string[] = [];
   for (const claims of byNamespace(objects.filter(isClaim))) {
@@ -27,9 +33,14 @@ export async function readUnreadyScopes(
     const workloads = claimWorkloads(claims.map(nameOf), { live, stored: [], pods: [] });
     if (workloads.length === 0) continue;
     const pods = (await listPods(client, namespace).catch(ignoring(isForbidden))) ?? [];
-    const ready = pods.filter((pod) => isReadyWithoutCrashLoop(pod, systemClock.now()));
-    for (const { object } of workloads.filter((workload) => lacksPod(workload, ready)))
-      scopes.push(scopeName(setKeyOf({ kind: object.kind, namespace, name: nameOf(object) })));
+    const nowMs = systemClock.now();
+    const ready = pods.filter((pod) => isReadyWithoutCrashLoop(pod, nowMs));
+    const steady = ready.filter((pod) => readyLongEnoughAtMs(pod) <= nowMs);
+    for (const workload of workloads) {
+      const { object } = workload;
+      const scope = scopeName(setKeyOf({ kind: object.kind, namespace, name: nameOf(object) }));
+      if (lacksPod(workload, unreadyBefore.includes(scope) ? steady : ready)) scopes.push(scope);
+    }
   }
   return scopes;
 }
