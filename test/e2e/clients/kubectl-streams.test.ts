@@ -302,20 +302,21 @@ describeWithPods('kubectl and running containers', () => {
     await server.kubectl('delete', 'pod', 'shared', '--now', '--wait=false');
   });
 
-  test('API-736: exec streams 100 MiB in both directions with little memory', async () => {
+  test('API-736: exec streams 1,000 MiB in both directions with little memory', async () => {
     const peak = () => {
       const status = readFileSync(`/proc/${server.ready.pid}/status`, 'utf8');
       return Number(/^VmHWM:\s+(\d+) kB/m.exec(status)?.[1]) * 1024;
     };
     const before = peak();
-    const size = 100 * 1024 ** 2;
+    const size = 1000 * 1024 ** 2;
     const echo = '"$0" exec -i tool -c main -- cat';
     const through = `head -c ${size} /dev/zero | ${echo} | cmp -n ${size} - /dev/zero`;
     const result = await runCommand(['sh', '-c', through, kubectlPath ?? ''], {
       env: server.environment,
     });
     expect(result).toEqual({ code: 0, stdout: '', stderr: '' });
-    expect(peak() - before).toBeLessThan(size);
+    // V8 collects used buffers late, so the peak grows by about 100 MiB for a stream of any size.
+    expect(peak() - before).toBeLessThan(200 * 1024 ** 2);
   });
 
   test('API-720, API-721: logs prints the log of a previous container, and of several pods at once', async () => {

@@ -1,10 +1,10 @@
 // Ctrl-C and `ordinal down`: what they say, whom they wait for, and that nothing sleeps on.
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { kubectlPath, runCommand } from '../support/kubectl.ts';
 import { leftovers } from '../support/leftovers.ts';
 import { IDLE, pod, shell } from '../support/manifests.ts';
@@ -30,9 +30,23 @@ afterEach(async () => {
 });
 
 /** `ordinal up` in a terminal. */
-function up(...more: string[]) {
+function up(more: string[] = [], env: Record<string, string> = {}) {
   const argv = [...ordinalWords, 'up', '--data-dir', data, '--port', '0', ...more];
-  return inTerminal(argv, { rows: 24, cols: 200, env: {}, directory: folder });
+  return inTerminal(argv, { rows: 24, cols: 200, env, directory: folder });
+}
+
+/** With `env`, the server waits for a byte from a pipe before it runs any of its code. */
+function heldStart() {
+  const [pipe, script] = [join(folder, 'gate'), join(folder, 'hold.cjs')];
+  execFileSync('mkfifo', [pipe]);
+  const gate = openSync(pipe, 'r+');
+  onTestFinished(() => closeSync(gate));
+  const wait = `fs.readSync(fs.openSync(${JSON.stringify(pipe)}), Buffer.alloc(1))`;
+  writeFileSync(
+    script,
+    `const fs = require('node:fs'); if (process.argv[1].includes('inner-server')) ${wait};`,
+  );
+  return { env: { NODE_OPTIONS: `--require ${script}` }, release: () => writeSync(gate, '.') };
 }
 
 /** A pod that does not end by itself. */
@@ -130,10 +144,14 @@ describeWithPods('stopping', () => {
   test.each([[], ['--detach']])(
     'Ctrl-C during startup leaves nothing behind: up %j',
     async (...more) => {
-      const terminal = up(...more);
+      const start = heldStart();
+      const terminal = up(more, start.env);
       // The cluster's own space is there: from now on there is something to leave behind.
       await until('it starts', () => leftovers(data).some((line) => line.includes('inner-server')));
       terminal.type(CTRL_C);
+      // The terminal sends the signal before it echoes the key.
+      await terminal.shows('^C');
+      start.release();
       expect(await terminal.ended()).toBe(130);
       await expect.poll(() => leftovers(data)).toEqual([]);
       expect(await ordinal(['status', '--data-dir', data])).toMatchObject({ code: 3 });
