@@ -55,6 +55,7 @@ import { explainRival } from './explain-rival.ts';
 import { explainRollback } from './explain-rollback.ts';
 import { explainSetWaits } from './explain-set-waits.ts';
 import { explainStop, notesOnStop, stoppedSummary } from './explain-stop.ts';
+import { explainBlockedVerification } from './explain-verification.ts';
 import { withoutSpreading } from './failing-member.ts';
 import { notesOnHeldFields } from './held-fields.ts';
 import { mergeMembers } from './merge-members.ts';
@@ -114,7 +115,8 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
   const gates = gatesByOrdinal(snapshot, decided, facts);
   const creations = creationsOf(snapshot, decided, facts);
   const outdated = explainOutdated(snapshot, facts);
-  const holds = explainHold(snapshot, facts);
+  const deadlock = explainBlockedVerification(snapshot);
+  const holds = [...deadlock, ...explainHold(snapshot, facts)];
   const revised = (reason: Reason) => belowHold(withoutSpreading(reason, snapshot, facts), holds);
   const owing = decided.waits.flatMap((wait) =>
     wait.gate === 'LeaveNeedsPod' ? rangeOf(wait).first : [],
@@ -144,7 +146,9 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
   const service = explainSetService(set, facts, isQuiet);
   const peers = explainPeerDnsWait(snapshot, members, facts);
   const move = explainMove(set);
-  const notes = [...notesOnFailure(set, facts), ...peers.notes, ...notesOnReleased(set, facts)];
+  // The note advises a rollback, which in that deadlock may return to the template that crashes.
+  const failure = deadlock.length > 0 ? [] : notesOnFailure(set, facts);
+  const notes = [...failure, ...peers.notes, ...notesOnReleased(set, facts)];
   notes.push(...notesOnLeaving(snapshot, decided.waits), ...notesOnBudgets(snapshot));
   const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : []), ...peers.waits];
   return {
