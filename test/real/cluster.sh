@@ -106,7 +106,7 @@ find_programs() {
   local program
   [ "$(id -u)" = 0 ] || fail 'the cluster needs root'
   for program in kubectl node containerd runc conntrack iptables ip busybox catatonit socat tini jq openssl mkfs.xfs \
-    /usr/lib/cni/ptp; do
+    hardlink /usr/lib/cni/ptp; do
     command -v "$program" >/dev/null || fail "$program is not installed; the top of $0 lists the packages"
   done
   if [ -z "${K8S_BIN:-}" ]; then
@@ -158,14 +158,26 @@ up() {
   echo "export KUBECONFIG=$KUBECONFIG"
 }
 
-load() {
-  local node imports=() pid
-  for node in $(nodes); do
-    run "$node" ctr -n k8s.io images import - <"$1" >/dev/null &
-    imports+=($!)
-  done
-  for pid in "${imports[@]}"; do wait "$pid"; done
+layers_of() { run "$1" ctr -n k8s.io snapshots ls | awk '$NF == "Committed" { print $1 }' | sort; }
+
+# Prints where this machine has the files of an unpacked layer. containerd removes the unused view by itself.
+folder_of() { # NODE LAYER
+  run "$1" ctr -n k8s.io snapshots view --mounts "view-$2" "$2" | grep -o '/var/lib/[^":]*/fs' | sed -n "1s|^/var|$dir/nodes/$1|p"
 }
+
+# Each node stores an image twice, packed and unpacked. Nothing writes to either, so the nodes share them as hard links.
+# Otherwise the twelve nodes of a stage of the gate would need 20 GB.
+load() (
+  exec 9>"$dir/load.lock" && flock 9
+  shared=()
+  for node in $(nodes); do
+    known=$(layers_of "$node")
+    run "$node" ctr -n k8s.io images import - <"$1" >/dev/null
+    shared+=("$dir/nodes/$node/lib/containerd/io.containerd.content.v1.content/blobs")
+    for layer in $(layers_of "$node" | comm -13 <(echo "$known") -); do shared+=("$(folder_of "$node" "$layer")"); done
+    hardlink --quiet --method memcmp --respect-name --ignore-time --minimum-size 64K "${shared[@]}"
+  done
+)
 
 image() {
   local name archive
