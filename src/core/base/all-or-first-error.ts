@@ -6,7 +6,7 @@ export async function allOrFirstError<T>(tasks: readonly Promise<T>[]): Promise<
   return await Promise.all(tasks);
 }
 
-/** Works on `lanes` items at a time, and keeps their order. After a failure, no further one starts. */
+/** Works on `lanes` items at a time, and keeps their order. None starts after a failure. */
 export async function mapInLanes<T, R>(
   items: readonly T[],
   lanes: number,

@@ -8,7 +8,7 @@ const PAGE_SIZE = 500;
 
 type WholeList<T> = { items: T[]; resourceVersion: string };
 
-/** Readers that share a first page (`withSharedLists`) get one array, which they index only once. */
+/** Readers that share a first page (`withSharedLists`) get one array, and index it once. */
 const completed = new WeakMap<object, WholeList<KubernetesObject>>();
 
 /**

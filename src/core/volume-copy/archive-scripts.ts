@@ -97,8 +97,8 @@ const BULK_SHA1 =
 const BULK_BYTES = 32 * 2 ** 20;
 
 /** Copies its input to its output, and reports the digest of what passed. */
-const withDigest = (mark: string, { isBulk } = { isBulk: true }) =>
-  `{ { ${step('tee', 'tee /dev/fd/3')} 3>&1 >&4 | ${isBulk ? BULK_SHA1 : 'sha1sum'} | {
+const withDigest = (mark: string, sha1 = BULK_SHA1) =>
+  `{ { ${step('tee', 'tee /dev/fd/3')} 3>&1 >&4 | ${sha1} | {
   read -r sum _; echo "${mark}$sum" >&2; }; } 4>&1; }`;
 
 const pipeline = (...steps: readonly (string | false | undefined)[]) =>
@@ -142,7 +142,7 @@ export const findPruneExpression = (paths: readonly string[]) =>
 export function listScript(path: string, excluded: readonly string[] = []): string {
   const skipped = `-path ./${STAGING_DIRECTORY} $([ "$(id -u)" = 0 ] || echo -o -path ./lost+found)`;
   const find = `find . -xdev \\( ${skipped} \\) -prune -o ${findPruneExpression(excluded)} ! -type s -printf '%y %n %i %C@ %T@ %s %p\\0'`;
-  const digest = withDigest(DIGEST_LINE_PREFIX, { isBulk: false });
+  const digest = withDigest(DIGEST_LINE_PREFIX, 'sha1sum');
   return `cd ${path} || exit\n${pipeline(step('find', find), digest)}`;
 }
 
@@ -180,13 +180,13 @@ size=\${size##*Total bytes written: }
 root=$(LC_ALL=C ${tar} --file=- . 2>/dev/null | ${copy('512')} | sha1sum)`;
   const cut = `{ ${copy('$((${size%% *} - 1024))')} && [ "$(${copy('512')} | sha1sum)" = "$root" ] || {
   echo 'files changed while they were being read' >&2; echo "${FAILURE_LINE_PREFIX}cut" >&2; }; cat >/dev/null; }`;
-  const isBulk = bytes >= BULK_BYTES;
+  const sha1 = bytes >= BULK_BYTES ? BULK_SHA1 : 'sha1sum';
   const script = pipeline(
     step('tar', `${tar} ${IN_RECORDS} ${WITH_CHECKPOINTS} --file=- --files-from=-`),
     !isLast && cut,
-    withContentDigest && withDigest(CONTENT_DIGEST_LINE_PREFIX, { isBulk }),
+    withContentDigest && withDigest(CONTENT_DIGEST_LINE_PREFIX, sha1),
     compress(compression) ?? 'cat >/dev/null',
-    withDigest(DIGEST_LINE_PREFIX, { isBulk: isBulk && compression !== undefined }),
+    withDigest(DIGEST_LINE_PREFIX, compression ? sha1 : 'sha1sum'),
     // Combine the output into larger writes with dd, because tee writes 8 KiB at a time and each
     // write may become a separate message through the API server.
     step('dd', 'dd bs=256K iflag=fullblock status=none'),

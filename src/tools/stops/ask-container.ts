@@ -6,7 +6,7 @@ import { execInPod } from '../../core/client/exec.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 
-/** An image takes a few seconds, but a container with host programs may have to search the machine's files. */
+/** An image takes a few seconds, but a container with host programs has the machine's files. */
 const SEARCH_MS_MAX = 60_000;
 /** Without these, a search would find nothing, which must not be taken for its answer. */
 const HAS_TOOLS = 'find / -prune -exec stat -c %Y {} + >/dev/null && find / -quit';

@@ -30,7 +30,7 @@ export function memoizedPair<K extends object, A, V extends object>(
 
 const NONE: readonly never[] = [];
 
-/** Looks up the items with a key, in their order. Each list is indexed once, and must not change. */
+/** Finds the items with a key, in order. Each list is indexed once, and must not change. */
 export function indexedBy<T>(keysOf: (item: T) => string | readonly string[]) {
   const indexOf = memoized((list: readonly T[]) => {
     const index = new Map<string, T[]>();

@@ -155,7 +155,7 @@ export function findNamed<T extends KubernetesObject>(
   return withName(list, name)[0];
 }
 
-/** The name of a member's PVC ends with that of the set and an ordinal, and both may have dashes. */
+/** A member's PVC ends with the name of the set and an ordinal. Both names may have dashes. */
 const mayBelongTo = indexedBy((claim: PersistentVolumeClaim) => {
   const words = nameOf(claim).split('-').slice(1, -1);
   return words.map((_, start) => words.slice(start).join('-'));

@@ -53,8 +53,8 @@ export function anyFileScript(container: Container, mountPath: string): string {
  * Prints the start of each search, escaped for `printf %b`, and its options. A container with
  * host programs has all files of the machine in an overlay. To write a file there, Linux first
  * creates each directory above it in the container's own layer. A directory that is older than the
- * pod therefore has only the machine's files. It may have mounts below it, so each mount is searched
- * by itself. If `find` cannot compare change times, or the mounts are unknown, the search starts at `/`.
+ * pod therefore has only the machine's files. It may have mounts below it, so each mount is
+ * searched by itself. Without change times in `find`, or without mounts, the search starts at `/`.
  */
 const WRITABLE_MOUNTS = String.raw`find / -prune $old -true >/dev/null &&
   mounts=$(sed 's/\\/\\0/g' /proc/mounts) && [ -n "$mounts" ] &&
