@@ -3,7 +3,7 @@ import { countWithNoun } from '../../core/base/pure/text.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.ts';
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
-import { displayPath } from '../../tools/backup/format/file-paths.ts';
+import { displayPath, fromByteString } from '../../tools/backup/format/file-paths.ts';
 import type { BackupArchiveEntry } from '../../tools/backup/format/visit-archive.ts';
 import {
   batchPrinter,
@@ -85,14 +85,11 @@ const targetOf = ({ type, root, linkName }: BackupArchiveEntry) =>
 
 function jsonOf(entry: BackupArchiveEntry): string {
   const { path, type, bytes } = entry;
-  const target = displayPath(targetOf(entry)) || undefined;
-  return JSON.stringify({
-    path: displayPath(path),
-    type,
-    bytes,
-    modified: modifiedOf(entry),
-    target,
-  });
+  const target = fromByteString(targetOf(entry)) || undefined;
+  const modified = modifiedOf(entry);
+  const json = JSON.stringify({ path: fromByteString(path), type, bytes, modified, target });
+  // JSON may contain DEL and the C1 controls unescaped, but the printer would replace them.
+  return json.replaceAll(/\p{Cc}/gu, (control) => `\\u00${control.charCodeAt(0).toString(16)}`);
 }
 
 function lineOf(entry: BackupArchiveEntry): string {

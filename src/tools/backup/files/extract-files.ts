@@ -45,8 +45,7 @@ export async function extractFiles(
   const { created, refused } = extraction;
   if (refused === 0) return { backup: files.backup, files: created };
   const message = `${refused} of the entries of ${files.backup} could not be extracted to ${folder}, and ${created} could`;
-  const action =
-    'see the reasons above; files that exist are never overwritten, so use an empty folder';
+  const action = 'see the reasons above; for a file that already exists, use an empty folder';
   throw new OrdinalError('ORD_BACKUP_EXTRACT', message, { action });
 }
 

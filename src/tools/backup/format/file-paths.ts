@@ -2,11 +2,10 @@
 
 export const toByteString = (text: string) => Buffer.from(text).toString('latin1');
 
+export const fromByteString = (path: string) => Buffer.from(path, 'latin1').toString();
+
 /** For messages and listings, in which a name must stay on its line. */
-export const displayPath = (path: string) =>
-  Buffer.from(path, 'latin1')
-    .toString()
-    .replaceAll(/\p{Cc}/gu, '?');
+export const displayPath = (path: string) => fromByteString(path).replaceAll(/\p{Cc}/gu, '?');
 
 /** Drops empty components and `.`, but keeps `..`, so that such a path can be refused. */
 export const tidyPath = (path: string) =>
