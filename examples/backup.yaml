@@ -5,7 +5,7 @@
 # more than once, give `backup-verify` and `backup-classes` other names in each copy. Then try it:
 #   kubectl create job now --from=cronjob/backup && kubectl get job now --watch
 #   kubectl logs job/now --all-containers
-# While the Job fails, no backup is deleted and the PVC fills up, so alert on failed Jobs.
+# Alert on failed Jobs, because no new backup is verified while they fail.
 #
 # On the embedded cluster it runs unchanged beside `ordinal example web`, with this image:
 #   ordinal image controller --tag localhost/ordinal:backup && ordinal image load ordinal-image.tar

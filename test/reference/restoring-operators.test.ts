@@ -21,14 +21,14 @@ your manifests.`;
 
 const OTHER_ACTIONS = `An object of another operator is left out only if its kind ends in a word
 such as \`Restore\`, \`Backup\` or \`Job\`, it has no schedule, and its status says that it has
-succeeded or failed. If only the name fits, it is created with a warning. That is always so for
-backups of earlier versions of Ordinal, which store no status.`;
+succeeded or failed. If only the name fits, it is created with a warning. That is always so if
+the backup has no status of the object.`;
 
 const STATUS = `An object is created paused, gets the status below, and is then resumed. That needs
 permission to patch its \`status\` subresource. Node pools cannot be paused, so they get their
 status before their Kafka is created.
 
-Where no status comes back, as from a backup of an earlier version, the fields that would repeat an
+Where no status comes back, the fields that would repeat an
 action are removed, with a warning. A Kafka without its cluster ID stays paused, and the restore
 prints the commands that set the ID and resume it.`;
 
