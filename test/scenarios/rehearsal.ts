@@ -71,9 +71,10 @@ export const rehearsalScenario: Scenario = {
     const copy = await otherNamespace();
     const before = db.identities([0]);
     const restore = ['restore', location, subject, `--new-namespace=${copy.name}`, ...TIMEOUT];
-    expect((await cluster.api.tryOrdinal([...restore, '--dry-run'])).stdout).toContain(
-      `${namespace.name}.example`,
-    );
+    const plain = await cluster.api.tryOrdinal([...restore, '--dry-run']);
+    expect(`${plain.code} ${plain.stderr}`).toMatch(/^1 .*the cluster IP of Service \S+\/front/s);
+    const forced = await cluster.api.tryOrdinal([...restore, '--dry-run', '--may-reach-original']);
+    expect(forced.stderr).toContain(`${namespace.name}.example`);
     const { code, stdout, stderr } = await counted('the rehearsal', async () => {
       const result = await cluster.api.tryOrdinal([...restore, '--isolated']);
       const failures = async () =>
