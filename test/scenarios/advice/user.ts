@@ -2,7 +2,7 @@
 // Their current context is a decoy.
 import { writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ignoring, isNotFound, pods } from 'ordinalset';
+import { pods } from 'ordinalset';
 import { runCommand } from '../../e2e/support/kubectl.ts';
 import { ordinal } from '../../e2e/support/server.ts';
 import { until } from '../../e2e/support/until.ts';
@@ -78,11 +78,14 @@ export async function runOrdinal(stage: Stage, ...args: readonly string[]) {
  * kubectl 1.34 gets a deleted pod, and then lists it by name. If its successor appears in between,
  * it waits for that one's deletion without end. So the test waits in its place.
  */
-async function podDeletedBy({ namespace }: Stage, line: string) {
-  const [, name, place] = /^kubectl [^&|;]*delete pod\/(\S+) -n (\S+)$/.exec(line) ?? [];
-  if (!name || place !== namespace.name) return undefined;
-  const api = namespace.client.resource(pods);
-  return await api.get({ namespace: place, name }).catch(ignoring(isNotFound));
+async function uidsDeletedBy({ namespace }: Stage, line: string) {
+  const deletion = /^kubectl [^&|;]*delete pod[/ ](\w[\w .-]*) -n (\S+)(?: --timeout=\S+)?$/;
+  const [, names, place] = deletion.exec(line) ?? [];
+  if (!names || place !== namespace.name) return [];
+  const { items } = await namespace.client.resource(pods).list({ namespace: place });
+  return items
+    .filter(({ metadata }) => names.split(' ').includes(metadata.name ?? ''))
+    .map(({ metadata }) => metadata.uid);
 }
 
 /** Runs each line unchanged, and returns the output if all succeed. `edit` is a script of sed. */
@@ -94,16 +97,14 @@ export function paste(stage: Stage, lines: readonly string[], edit = ''): Promis
     let output = '';
     for (const line of lines) {
       historyOf(stage).pasted.add(line);
-      const deleted = await podDeletedBy(stage, line);
-      const typed = deleted ? `${line} --wait=false` : line;
+      const deleted = await uidsDeletedBy(stage, line);
+      const typed = deleted.length > 0 ? `${line} --wait=false` : line;
       output += outputOf(
         [line],
         await runCommand(['bash', '-eo', 'pipefail', '-c', typed], options),
       );
-      if (!deleted) continue;
-      await stage.namespace.until(
-        `pod ${deleted.metadata.name} is gone`,
-        async () => (await podDeletedBy(stage, line))?.metadata.uid !== deleted.metadata.uid,
+      await stage.namespace.until(`the pods of \`${line}\` are gone`, async () =>
+        (await uidsDeletedBy(stage, line)).every((uid) => !deleted.includes(uid)),
       );
     }
     return output;

@@ -63,8 +63,9 @@ function steps(
       ? '. The new template has a required anti-affinity too, so another member may take its node for good'
       : '';
   const how = `add a node, or give ${names} the new template. ${price}${risk}`;
+  // A pod without a node returns at once, and kubectl may then wait for its successor's deletion.
   const deletion = (pods: readonly Pod[]) =>
-    plainKubectl('delete', 'pod', ...pods.map(nameOf), '-n', namespaceOf(set));
+    plainKubectl('delete', 'pod', ...pods.map(nameOf), '-n', namespaceOf(set), '--wait=false');
   if (!mayForceRollout(set)) return [{ how: `${how}:`, commands: [deletion(replaced)] }];
   const refused = snapshot.pods.filter((other) => isRefused(other, snapshot));
   const retry = {
