@@ -166,7 +166,7 @@ folder_of() { # NODE LAYER
 }
 
 # Each node stores an image twice, packed and unpacked. Nothing writes to either, so the nodes share them as hard links.
-# Otherwise the twelve nodes of a stage of the gate would need 20 GB.
+# Otherwise the nodes of a stage of the gate would fill the disk of a runner.
 load() (
   exec 9>"$dir/load.lock" && flock 9
   shared=()
