@@ -134,6 +134,10 @@ const redisAddresses: Problem = {
       await db.apply({ spec: { replicas } });
       await db.running(replicas === 0 ? [] : [0, 1]);
     }
+    // A member answers for a moment, before it finds its peer gone.
+    await namespace.until('db-0 misses its peer', async () =>
+      (await db.shell(0, 'redis-cli cluster nodes')).includes('master,fail'),
+    );
     const command = ['sh', '-c', 'redis-cli -e -c -h db-0.db get orders && exec sleep 86400'];
     const spec = {
       terminationGracePeriodSeconds: 1,

@@ -121,8 +121,11 @@ const rollouts: readonly Problem[] = [
     },
     about: 'pod/db-0',
     declines: /^delete/,
-    solved: ({ db }) =>
-      Promise.all([0, 1].map((one) => db.shell(one, 'grep " /wal " /proc/mounts'))),
+    async solved({ db }) {
+      // A pod whose turn has just come waits for nothing, although it is not replaced yet.
+      await db.progress('Complete');
+      await Promise.all([0, 1].map((one) => db.shell(one, 'grep " /wal " /proc/mounts')));
+    },
   },
   {
     name: 'quorum-of-all',
