@@ -64,7 +64,7 @@ const APART = {
 const repelled: Problem = {
   name: 'repelled-by-old-pod',
   reasons: ['RepelledByOldPod'],
-  says: [/delete pod (db-\d )*db-0 /],
+  says: [/delete pod (db-\d )*db-0 /, /delete pod (db-\d )+-n \S+ --wait=false/],
   declines: /preferred|toleration/,
   async cause({ db, namespace }) {
     await db.start(1, { kind: 'OrdinalSet', pod: { affinity: APART } });
