@@ -58,3 +58,13 @@ test('a PVC whose deletion waits for a leader is announced', async () => {
   const story = { state: 'scaling down', before, change: { does: 'undo' } } as const;
   expect(await compareStory(story, 2027054272)).toMatchObject({ deletions: 1, aboutData: [] });
 });
+
+test("a stalled set that is scaled to zero keeps its leader's PVC, although the stall ends with the last pod", async () => {
+  const before = applies(
+    { hasLeader: true, hasQuorum: true, surges: false, replicas: 2 },
+    { version: 2 },
+    { mistake: 'refused' },
+  );
+  const story = { state: 'stalled', before, change: { does: 'scale', replicas: 0 } } as const;
+  expect(await compareStory(story, 1)).toMatchObject({ deletions: 0, aboutData: [] });
+});

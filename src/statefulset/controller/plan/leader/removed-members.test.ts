@@ -112,6 +112,17 @@ describe('OS-321: the PVCs of a member that is removed', () => {
     const retained = buildDatabase([WEB_3], { persistentVolumeClaimRetentionPolicy: undefined });
     expect(actionTexts(led(retained, [leading(buildMember(retained, 0))]))).toEqual([]);
   });
+
+  it('stay if its pod was removed under Retain, although Delete applies afterwards', () => {
+    const retained = buildDatabase([], {
+      replicas: 0,
+      persistentVolumeClaimRetentionPolicy: undefined,
+    });
+    const removal = led(retained, [leading(buildMember(retained, 3))]);
+    expect(actionTexts(removal)).toEqual(['delete web-3 (condemned)']);
+    const later = buildDatabase(removal.status.leader?.departing, { replicas: 0 });
+    expect(actionTexts(leaderless(later, []))).toEqual([]);
+  });
 });
 
 describe('OS-308: a member that has left, and is wanted again while no ready member leads', () => {

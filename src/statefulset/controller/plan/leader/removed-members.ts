@@ -149,6 +149,9 @@ function removedMembers(asked: Snapshot, surged: AnySet, { stages, waits }: Plan
   const actions = stages.flatMap(({ tasks }) => tasks.flatMap((task) => task.actions));
   const deleted = new Set(actions.map((action) => action.type === 'delete-pod' && action.name));
   const before = new Map(recorded(asked).map((member) => [member.uid, member]));
+  // The policy counts as it is while the pod exists. A stall, for one, can end with the last pod,
+  // and its scale-down must still delete no PVC (OS-114).
+  const deletesClaims = retentionPolicy(set).whenScaled === 'Delete';
 
   const memberOf = (pod: Pod): RemovedMember => {
     // A member counts as given up only if it was deleted while no leader was working. If a leader
@@ -163,7 +166,7 @@ function removedMembers(asked: Snapshot, surged: AnySet, { stages, waits }: Plan
     return {
       name: nameOf(pod),
       uid: uidOf(pod),
-      ...((isRemoved || hasLeft(pod)) && { deleteClaims: true }),
+      ...(deletesClaims && (isRemoved || hasLeft(pod)) && { deleteClaims: true }),
       ...(hasLeft(pod) && { left: true }),
       ...(dismissed && { dismissed }),
     };
