@@ -18,7 +18,10 @@ export function isInUpdateRange(set: AnySet, ordinal: number): boolean {
   return isRolling && ordinal >= firstOrdinalToUpdate(set, ordinalStart(set));
 }
 
-/** SS-421 … SS-424: which revision a pod created now is built from. */
+/**
+ * SS-421 … SS-424: which revision a StatefulSet builds a new pod from. An OrdinalSet may let the
+ * member keep its own instead (`newPodOf`).
+ */
 export function revisionForNewPod(
   set: AnySet,
   ordinal: number,

@@ -1,5 +1,5 @@
 // Decides which spec the planner gets (OS-109). This is the only place where a bad edit is
-// recognized: the planner then works with the last accepted spec, and updates no member.
+// recognized: the planner then works with the last accepted spec (stalled-set.ts).
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { controllerOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isAccepted, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';

@@ -1,23 +1,23 @@
 // What the controller is going to do with one member. The tools ask here, instead of repeating a
 // rule of the planner.
 //
-// A running member keeps its old template for the reason in `wait.gate`. Only an OrdinalSet has
-// the gates with a star.
+// A running member keeps its old template for the reason in `wait.gate`, which is the first of
+// these that applies. A star marks what only an OrdinalSet has. waits/gates.ts describes each gate.
 //
-//   Partition, Paused*, OnDelete  The spec excludes it (update-reach.ts in core/api/ordinal).
-//   ScalingFirst                  An ordered set has a member that is missing, unready or surplus.
-//   UpdateOrder                   A member with an earlier `place` is not updated, available and
-//                                 verified yet, or an updated one crashes (ordinalset-updates.ts).
-//   UpdateBudget                  Too many members are unavailable, whatever their `place`.
-//   GroupTurn*                    Another set of its rollout group is first (rollout/group.ts).
-//   QuorumNeeded*, QuorumOfAll*   Too few members would be left (membership/quorum.ts).
+//   OnDelete, Paused*, Partition  The spec excludes it. A partition counts from `ordinals.start`.
 //   RevisionUnproven*             It is down, and the edit may be faulty (rollout/down-reasons.ts).
+//   ScalingFirst                  An ordered set has a member that is missing, unready or surplus.
+//   GroupTurn*                    Another set of its rollout group is first (rollout/group.ts).
+//   UpdateBudget                  `maxUnavailable` members are down, or an updated one crashes*.
+//   UpdateOrder                   A member with an earlier `place` is not updated, available and
+//                                 verified* yet, or a removed one has yet to leave*.
+//   QuorumOfAll*, QuorumNeeded*   Too few members would be left. Offline members count as down.
 //   LeaderHandsOver*, HookRefused*, MemberResizes*, VolumeMigrates*
 //                                 Its turn has come, but that step has not ended.
 //
-// It has no wait of its own if the whole set waits (SetTerminating and RecreateGateOff in the waits
-// of `plan`), or if the set does not go by the edit: the edit is stalled or was undone
-// (observed-set.ts), or the set is stopped. waits/gates.ts describes each gate.
+// It has no wait of its own if the set is stopped*, if its update was undone*, or if the whole set
+// waits (SetTerminating and RecreateGateOff in the waits of `plan`). An invalid or refused edit
+// stalls* the set, which then runs its last accepted spec as if paused (acceptance/stalled-set.ts).
 //
 // `wait` is right only for a snapshot with the set's PDBs, its rollout group and the options of the
 // controller. `observedSnapshot` has none of them, and the other fields do not need them.
@@ -41,7 +41,15 @@ import { podWaitKey } from './waits/waits.ts';
 
 /** Each field is computed when it is read, because some take a plan of the whole set. */
 export interface Outlook {
-  /** The pod that the member gets if its present one is deleted now. Undefined if it is removed. */
+  /**
+   * The pod that the member gets if its present one is deleted now. Undefined if it is removed.
+   * It has the new template, also with OnDelete, except in these cases:
+   * - Below the partition, it has `status.currentRevision`. The same goes for the lowest
+   *   `status.currentReplicas` members of a StatefulSet that has no `rollingUpdate` block.
+   * - An OrdinalSet that is paused, stalled or stopped gives it the template that it had.
+   * - An OrdinalSet does the same for an outdated member while the edit may be faulty, as when an
+   *   updated member crashes (`decideDownMembers`).
+   */
   readonly nextPod: Pod | undefined;
   /** The revision of `nextPod`. */
   readonly nextRevision: string | undefined;

@@ -1,5 +1,6 @@
 // A stalled set is the one that the planner gets in place of a set with a bad edit (OS-109). It
-// has the last accepted spec and is paused, so it repairs and scales, but updates no member.
+// has the last accepted spec and is paused, so it repairs and scales. It updates only a member
+// whose own template can no longer start, and gives it the accepted one.
 import { setCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import {
