@@ -29,7 +29,7 @@ import { nextPullDeadlineMs } from './rollout/pending-pods.ts';
 import { pendingWork } from './rollout/pending-work.ts';
 import { reportProgress, type ProgressInput, type UpdateProgress } from './rollout/progress.ts';
 import { recordsNextMember, rolloutRecord } from './rollout/record.ts';
-import { recreateProgress } from './rollout/recreate.ts';
+import { recreateProgress, recreatesPods } from './rollout/recreate.ts';
 import { markSurgeMembers, withAddedOrdinals, withSurge } from './rollout/surge.ts';
 import { planVerify, verificationOf, withUnverifiedMembers } from './rollout/verify.ts';
 import type { Plan, Snapshot, PlanStage, PlanContribution } from './snapshot.ts';
@@ -157,7 +157,7 @@ function progressOf(
   found: FoundMembers,
   { waits, ...known }: Omit<ProgressInput, 'held' | 'pending'> & Pick<PlanContribution, 'waits'>,
 ): UpdateProgress {
-  if (snapshot.set.spec?.updateStrategy?.type === 'Recreate') {
+  if (recreatesPods(snapshot.set)) {
     return { status: recreateProgress(snapshot, known.counted) };
   }
   const held = leaderRemovalObstacle(snapshot, found);

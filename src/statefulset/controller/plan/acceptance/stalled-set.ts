@@ -38,6 +38,8 @@ export const specVersionOf = (set: AnySet) =>
 export const isPausedByStall = (set: AnySet) =>
   stallOf(set) !== undefined && !(stallOf(set)?.record.spec as AnySetSpec | undefined)?.paused;
 
+export const isPausedByUser = (set: AnySet) => set.spec?.paused === true && !isPausedByStall(set);
+
 /** True for a stalled set in which it is uncertain whether the user wants a member removed. */
 export const holdsRemovals = (set: AnySet) => stallOf(set)?.record.lastEdit?.holdsRemovals === true;
 

@@ -17,7 +17,7 @@ import {
   runningSteadilyFromMs,
 } from '../../../../core/workload/plan/pod-health.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { isPausedByStall } from '../acceptance/stalled-set.ts';
+import { isPausedByStall, isPausedByUser } from '../acceptance/stalled-set.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
@@ -25,7 +25,7 @@ import { memberBlocker, waitsOfBlockedRanges } from '../waits/waits.ts';
 import { reasonOf } from './down-reasons.ts';
 import { firstToTry, mayRecover } from './first-to-try.ts';
 import { holdEndsOf, type HoldEnd } from './held-back.ts';
-import { historyOf, lastRevisionOf } from './history.ts';
+import { historyOf, lastRevisionOf, pausedRevisionOf } from './history.ts';
 import { isDownAndOutdated, trialOf, type Trial } from './trial.ts';
 import { cannotStart } from './unstartable.ts';
 import { verifyFailureOf } from './verify.ts';
@@ -43,7 +43,7 @@ export interface DownMembers {
   readonly holdEnds: ReadonlyMap<number, HoldEnd>;
 }
 
-/** Undefined unless an OrdinalSet is in a rolling update. */
+/** Undefined unless an OrdinalSet is in a rolling update, or in any update that is paused. */
 export function decideDownMembers(
   snapshot: Snapshot,
   members: readonly Member[],
@@ -72,7 +72,7 @@ export function decideDownMembers(
   // OS-301: a pause reaches no member, but does not move one backwards either.
   for (const { pod, ordinal } of set.spec?.paused === true ? members : []) {
     if (pod || isBelowPartition(set, ordinal)) continue;
-    const revision = toUpdate.has(ordinal) ? revisions.update : lastRevisionOf(snapshot, ordinal);
+    const revision = toUpdate.has(ordinal) ? revisions.update : pausedRevisionOf(snapshot, ordinal);
     if (revision) kept.set(ordinal, revision);
   }
   return { toUpdate, kept, trial, holdEnds };
@@ -103,8 +103,9 @@ function mayBeUpdated(snapshot: Snapshot, member: Member): boolean {
 
 function isRolling(snapshot: Snapshot, members: readonly Member[]): boolean {
   const { set, revisions } = snapshot;
-  if (set.kind !== 'OrdinalSet' || set.spec?.updateStrategy?.type !== 'RollingUpdate') return false;
-  if (set.spec.paused === true && recordedRollout(set)) return true;
+  if (set.kind !== 'OrdinalSet') return false;
+  if (set.spec?.updateStrategy?.type !== 'RollingUpdate' && !isPausedByUser(set)) return false;
+  if (set.spec?.paused === true && recordedRollout(set)) return true;
   const update = internedNameOf(revisions.update);
   const isUnfinished = ({ revisionName, pod }: Member) =>
     pod ? revisionName !== update : recordedRollout(set) !== undefined;

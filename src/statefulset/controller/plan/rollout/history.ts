@@ -5,6 +5,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { claimNames, desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { listedOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import {
   recordedRevisions,
   recordedRollout,
@@ -61,5 +62,17 @@ export function lastRevisionOf(
   const hadPod =
     desiredOrdinals(set).indexOf(ordinal) < replicas ||
     claimNames(set, ordinal).some(snapshot.claim);
-  return hadPod ? revisions.current : undefined;
+  if (!hadPod) return undefined;
+  if (set.spec?.updateStrategy?.type === 'RollingUpdate') return revisions.current;
+  // The current revision may be long outdated, because other strategies need not advance it.
+  return revisionNamed(snapshot, set.status?.updateRevision) ?? revisions.update;
+}
+
+/** The revision of a paused member's next pod. With Recreate, all have the same one (SS-496). */
+export function pausedRevisionOf(snapshot: Snapshot, ordinal: number) {
+  const { set, pods } = snapshot;
+  if (set.spec?.updateStrategy?.type !== 'Recreate') return lastRevisionOf(snapshot, ordinal);
+  const [recorded] = historyOf(snapshot).revisions.values();
+  const shared = pods[0] ? revisionOf(pods[0]) : recorded;
+  return revisionNamed(snapshot, shared) ?? lastRevisionOf(snapshot, ordinal);
 }

@@ -10,6 +10,7 @@ import { SYNC_FAILED } from '../../../../core/api/ordinal/condition-names.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
+import { isPausedByUser } from '../acceptance/stalled-set.ts';
 import type { FoundMembers } from '../find-members.ts';
 import type { Plan, Snapshot, MemberTask, Wait } from '../snapshot.ts';
 import { countStatus } from '../status.ts';
@@ -24,9 +25,13 @@ import {
 
 const PROGRESSING = 'Progressing';
 
+/** OS-301: a paused set takes the usual steps, which leave its pods alone. */
+export const recreatesPods = (set: AnySet) =>
+  set.spec?.updateStrategy?.type === 'Recreate' && !isPausedByUser(set);
+
 /** Plans a set with the Recreate strategy. Returns undefined when the usual steps apply. */
 export function planRecreate(snapshot: Snapshot, found: FoundMembers): Plan | undefined {
-  if (snapshot.set.spec?.updateStrategy?.type !== 'Recreate') return undefined;
+  if (!recreatesPods(snapshot.set)) return undefined;
   const status = countStatus(snapshot, found);
   const { options, pods, revisions } = snapshot;
   // OS-332: the feature gate concerns StatefulSets only.
