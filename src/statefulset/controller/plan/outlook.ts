@@ -8,14 +8,16 @@
 //   RevisionUnproven*             It is down, and the edit may be faulty (rollout/down-reasons.ts).
 //   ScalingFirst                  An ordered set has a member that is missing, unready or surplus.
 //   GroupTurn*                    Another set of its rollout group is first (rollout/group.ts).
-//   UpdateBudget                  `maxUnavailable` members are down, or an updated one crashes*.
-//   UpdateOrder                   A member with an earlier `place` is not updated, available and
-//                                 verified* yet, or a removed one has yet to leave*.
+//   UpdateBudget*                 An updated member crashes.
+//   UpdateOrder*                  An updated member is not verified, or a removed one has to leave.
+//   UpdateBudget                  A member with an earlier `place` is not updated and available, or
+//                                 `maxUnavailable` are down. A StatefulSet without the feature gate
+//                                 MaxUnavailableStatefulSet calls this UpdateOrder.
 //   QuorumOfAll*, QuorumNeeded*   Too few members would be left. Offline members count as down.
 //   LeaderHandsOver*, HookRefused*, MemberResizes*, VolumeMigrates*
 //                                 Its turn has come, but that step has not ended.
 //
-// It has no wait of its own if the set is stopped*, if its update was undone*, or if the whole set
+// None of these applies if the set is stopped*, if its update was undone*, or if the whole set
 // waits (SetTerminating and RecreateGateOff in the waits of `plan`). An invalid or refused edit
 // stalls* the set, which then runs its last accepted spec as if paused (acceptance/stalled-set.ts).
 //
@@ -42,11 +44,12 @@ import { podWaitKey } from './waits/waits.ts';
 /** Each field is computed when it is read, because some take a plan of the whole set. */
 export interface Outlook {
   /**
-   * The pod that the member gets if its present one is deleted now. Undefined if it is removed.
-   * It has the new template, also with OnDelete, except in these cases:
+   * The pod that the member gets if its present one is deleted now. Undefined if it is removed, or
+   * has no pod during a stop. It has the new template, also with OnDelete, except in these cases:
    * - Below the partition, it has `status.currentRevision`. The same goes for the lowest
    *   `status.currentReplicas` members of a StatefulSet that has no `rollingUpdate` block.
-   * - An OrdinalSet that is paused, stalled or stopped gives it the template that it had.
+   * - An OrdinalSet that is paused or stopped gives it the template that it had. So does a stalled
+   *   rolling update, unless that template can no longer start.
    * - An OrdinalSet does the same for an outdated member while the edit may be faulty, as when an
    *   updated member crashes (`decideDownMembers`).
    */
