@@ -51,6 +51,8 @@ test.each([
 
 test.each([
   ['is done', {}, progress('Complete'), 'Complete'],
+  ['has never had to recreate its pods', { updateStrategy: { type: 'Recreate' } }, {}, 'Complete'],
+  ['has reported no progress yet', {}, {}, 'Running'],
   ['lost a pod afterwards', {}, { ...progress('Complete'), availableReplicas: 2 }, 'Running'],
   ['has reached its partition', partition(2), { ...HALF, ...progress('Held') }, 'Complete'],
   ['is paused', { paused: true }, { ...HALF, ...progress('Held') }, 'Running'],

@@ -57,7 +57,7 @@ function awaitedBy(set: AnySet, status: AnySetStatus, count: number): string | u
     return 'with the strategy OnDelete, a pod is updated only when you delete it';
   }
   const update =
-    set.kind === 'OrdinalSet' ? awaitedByConditions(status) : awaitedByCounts(set, status, count);
+    set.kind === 'OrdinalSet' ? awaitedByConditions(set) : awaitedByCounts(set, status, count);
   if (update !== undefined) return update;
   if ((status.availableReplicas ?? 0) < count) return 'waiting for pods to become available';
   return status.replicas > count ? 'waiting for surplus pods to be removed' : undefined;
@@ -65,10 +65,13 @@ function awaitedBy(set: AnySet, status: AnySetStatus, count: number): string | u
 
 const UPDATING = 'waiting for pods to be updated and become ready';
 
-function awaitedByConditions({ conditions }: AnySetStatus): string | undefined {
+function awaitedByConditions({ spec, status }: AnySet): string | undefined {
+  const conditions = status?.conditions;
   const { reason, message } = findCondition(conditions, 'Progressing') ?? {};
+  // SS-499: with Recreate, the first update brings the condition.
+  const isComplete = reason?.endsWith('Complete') ?? spec?.updateStrategy?.type === 'Recreate';
   // `Held` without a message: the update has come as far as the spec allows.
-  const isSettled = reason?.endsWith('Complete') === true || (reason === 'Held' && !message);
+  const isSettled = isComplete || (reason === 'Held' && !message);
   if (!isSettled) return message || UPDATING;
   const ready = findCondition(conditions, 'Ready');
   return ready && ready.status !== 'True' ? ready.message : undefined;
