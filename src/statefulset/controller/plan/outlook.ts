@@ -4,7 +4,7 @@
 // A running member keeps its old template for the reason in `wait.gate`, which is the first of
 // these that applies. A star marks what only an OrdinalSet has. waits/gates.ts describes each gate.
 //
-//   OnDelete, Paused*, Partition  The spec excludes it. A partition counts from `ordinals.start`.
+//   Paused*, OnDelete, Partition  The spec excludes it. A partition counts from `ordinals.start`.
 //   RevisionUnproven*             It is down, and the edit may be faulty (rollout/down-reasons.ts).
 //   ScalingFirst                  An ordered set has a member that is missing, unready or surplus.
 //   GroupTurn*                    Another set of its rollout group is first (rollout/group.ts).

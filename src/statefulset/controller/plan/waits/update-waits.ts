@@ -2,6 +2,7 @@
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals, ordinalStart } from '../../../../core/api/ordinal/members.ts';
 import { firstOrdinalToUpdate } from '../../../../core/api/ordinal/update-reach.ts';
+import { isPausedByUser } from '../acceptance/stalled-set.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import { firstIndexFromOrdinal, type FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
@@ -34,7 +35,7 @@ export function outdatedWaits(
     const blocker = { waitsFor: waitTargetOf(gate, setWaitKey(snapshot)), sinceMs: undefined };
     return { gate, blocker };
   };
-  if (set.spec?.updateStrategy?.type === 'OnDelete') {
+  if (set.spec?.updateStrategy?.type === 'OnDelete' && !isPausedByUser(set)) {
     return waitsOfBlockedRanges(row, oldPods(row, update), behind('OnDelete'));
   }
   const first = firstIndexFromOrdinal(members, firstOrdinalToUpdate(set, ordinalStart(set)));

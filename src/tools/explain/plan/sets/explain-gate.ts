@@ -168,7 +168,10 @@ function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
     case 'Paused':
       return {
         message: 'the set is paused, so the pod keeps the old template',
-        opens: `resume the rollout, which updates the pods ${updatePaceText(set)}:`,
+        opens:
+          set.spec?.updateStrategy?.type === 'OnDelete'
+            ? 'resume the rollout, and ask again:'
+            : `resume the rollout, which updates the pods ${updatePaceText(set)}:`,
         byItself: false,
         commands: [patchCommand(set, { spec: { paused: false } })],
       };

@@ -25,6 +25,7 @@ import {
 } from '../../../../statefulset/controller/testing/outage-stories.ts';
 import { buildFacts } from '../facts.fixture.ts';
 import { explainSet } from './explain-set.ts';
+import { updateNowSteps } from './forced-rollout.ts';
 
 const kind = ordinalSetKind({ featureGates: new Map(), emulatedVersion: '1.36' });
 const kit = useController(DEFAULT_OPTIONS, kind);
@@ -102,6 +103,29 @@ it('OS-342: the steps end the hold of pods that an earlier version has created',
   await kubelet.runUntil(300);
   expect(hold()?.message).toMatch(/from web-0, web-1; that will not end/);
   await expectStepsToWork(kubelet);
+});
+
+it('OS-301: the steps also update the pods of a paused set, which stays paused', async () => {
+  const kubelet = await beginStory(kit, NEEDED_EDITS['the old image hangs, and web-2 has no node']);
+  await kubelet.runUntil(300);
+  await kit.change((set) => void Object.assign(set.spec!, { paused: true }));
+  const steps = updateNowSteps(kind.read(kit.set()), [kit.pod('web-0'), kit.pod('web-1')], '');
+  const commands = steps.flatMap((step) => step.commands.map(({ args }) => args));
+  await expectStepsToWork(kubelet, commands);
+  expect(kit.set().spec?.paused).toBe(true);
+});
+
+it('OS-301: a paused set with OnDelete is resumed before its pods are deleted', async () => {
+  await kit.create({ replicas: 1, updateStrategy: { type: 'OnDelete' } });
+  await kit.ready('web-0');
+  await kit.change(({ spec }) => {
+    Object.assign(spec!, { paused: true });
+    Object.assign(spec!.template.spec!.containers[0]!, { image: 'next' });
+  });
+  expect(printedVerbs()).toEqual(['patch']);
+  const [resume] = printedSteps().flatMap(({ commands }) => commands);
+  await kit.change(({ spec }) => void Object.assign(spec!, JSON.parse(resume!.args.at(-1)!).spec));
+  expect(printedVerbs()).toEqual(['delete']);
 });
 
 it('OS-342: pods that only lack nodes are told to get nodes, and not a faulty edit', async () => {

@@ -6,6 +6,7 @@ import { ordinalStart } from '../../../../core/api/ordinal/members.ts';
 import { ordinalOf, revisionOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { isBelowPartition } from '../../../../core/api/ordinal/update-reach.ts';
 import { isBroken, runningSteadilyFromMs } from '../../../../core/workload/plan/pod-health.ts';
+import { isPausedByUser } from '../../../../statefulset/controller/plan/acceptance/stalled-set.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { kubectl, objectArguments, patchCommand, plainKubectl, type Command } from '../command.ts';
 import type { Step } from '../reason.ts';
@@ -20,13 +21,18 @@ const runsUnready = (pod: Pod, nowMs: number) =>
 const policyOf = (set: AnySet, podManagementPolicy: string) =>
   isOrdered(set) ? { podManagementPolicy } : {};
 
+/** During a pause, a deleted pod would return with its old template (OS-301). */
+const pauseOf = (set: AnySet, paused: boolean) => (isPausedByUser(set) ? { paused } : {});
+
 function manualUpdates(set: AnySet): Command {
   const updateStrategy = { type: 'OnDelete', rollingUpdate: null };
-  return patchCommand(set, { spec: { updateStrategy, ...policyOf(set, 'Parallel') } });
+  const spec = { updateStrategy, ...policyOf(set, 'Parallel'), ...pauseOf(set, false) };
+  return patchCommand(set, { spec });
 }
 
 function restoredStrategy(set: AnySet, updateStrategy = set.spec?.updateStrategy): Command {
-  return patchCommand(set, { spec: { updateStrategy, ...policyOf(set, 'OrderedReady') } });
+  const spec = { updateStrategy, ...policyOf(set, 'OrderedReady'), ...pauseOf(set, true) };
+  return patchCommand(set, { spec });
 }
 
 const KEEPS_FIELDS =
