@@ -133,13 +133,12 @@ const move: Cell = async (set) => {
     expect(await set.count(mark, peer), 'the rows in the other cluster').toBe(ROWS);
     return 'moves the rows';
   }
-  if (set.row.database.isUnknown) {
-    expect((await run()).text).toContain('is empty, so the data may be elsewhere');
-    return 'says that the PVC is empty';
-  }
   const outcome = await untouched(set, mark, run);
   expect(outcome.succeeded, 'the move succeeds').toBe(false);
-  expectDirectoryNamed(set, outcome);
+  // Of an unknown program, the move can only name the files that it has found.
+  const { isUnknown, directory } = set.row.database;
+  if (isUnknown) expect(outcome.text).toContain(`${directory}/`);
+  else expectDirectoryNamed(set, outcome);
   expect([...peer.podNames(), ...peer.claimNames()], 'left in the other cluster').toEqual([]);
   return 'refuses';
 };

@@ -18,7 +18,7 @@ export interface StockDatabase {
   readonly wrongPath: string;
   /** By default it writes its rows to disk only now and then, and when it stops. */
   readonly savesLate?: true;
-  /** The catalog does not know it, so only a backup, which looks at the volume, protects it. */
+  /** The catalog does not know it, so only the commands that look at its files protect it. */
   readonly isUnknown?: true;
   readonly args?: readonly string[];
   /** The files of a ConfigMap, which all containers mount at `/etc/db`. */
