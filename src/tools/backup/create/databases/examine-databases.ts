@@ -46,7 +46,7 @@ export interface ExaminedDatabases {
    * one still has keys only in memory, so that it must not be stopped.
    */
   saveKeys(users: readonly ClaimUser[], copy?: { readonly stopsPods: boolean }): Promise<boolean>;
-  readonly keys: Pick<UnsavedKeys, 'forgetsKeys' | 'mayMissSignal' | 'shutDownLate'>;
+  readonly keys: Pick<UnsavedKeys, 'forgetsKeys' | 'mayMissSignal' | 'needsFlush' | 'shutDownLate'>;
   /** Call it whenever PVCs are read. */
   onCopy(user: ClaimUser, method: CopyMethod): void;
   /** Warns of empty volumes. Returns an item for each database, or part of one, that is missing. */

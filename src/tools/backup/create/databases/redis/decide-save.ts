@@ -64,3 +64,10 @@ export function decideSave(facts: ServerFacts): SaveOutcome | 'save' {
   const cause = `its dump may need ${formatBytes(dumpBytes + MARGIN_BYTES)}, and the volume has only ${formatBytes(freeBytes)} free`;
   return { is: 'unsaved', cause, remedy: 'Expand the PVC, or free space on it' };
 }
+
+/** Redis flushes the rename of a dump from 7.0.3, and KeyDB never. Valkey reports Redis 7.2. */
+export function flushesItsDump(info: ServerFacts['info']): boolean {
+  const isKeyDb = info.has('mvcc_depth');
+  const version = info.get('redis_version') ?? '';
+  return !isKeyDb && version.localeCompare('7.0.3', 'en', { numeric: true }) >= 0;
+}

@@ -7,7 +7,13 @@ import { isBelow } from '../../../../catalog/plan/data/data-paths.ts';
 import { keepsWritesInMemory } from '../../../../catalog/plan/data/persistence.ts';
 import { imageFamilyOf } from '../../../../catalog/plan/families.ts';
 import { excludedPaths } from '../../../format/exclusions.ts';
-import { decideSave, type Obstacle, type SaveOutcome, type ServerFacts } from './decide-save.ts';
+import {
+  decideSave,
+  flushesItsDump,
+  type Obstacle,
+  type SaveOutcome,
+  type ServerFacts,
+} from './decide-save.ts';
 import {
   lookAtContainer,
   lookAtDisk,
@@ -32,6 +38,8 @@ export interface SaveResult {
    * process 1, so that the kubelet's signal may never reach it.
    */
   readonly shutDown?: (signal: AbortSignal) => Promise<unknown>;
+  /** It has just saved, and the disk may still have the earlier dump under that name. */
+  readonly needsFlush?: boolean;
 }
 
 const HOOK_REMEDY = 'Let a hook save its keys, as with --before';
@@ -90,8 +98,9 @@ async function saveServer(request: SaveRequest, asked: AskedServer): Promise<Sav
   const decision = decideSave({ info, hasAppendOnlyFile, hasSavePoints, place, ...disk });
   const outcome = decision === 'save' ? await save(session, request) : decision;
   const mayMissSignal = outcome.is === 'stored' && !hasAppendOnlyFile && process.pid !== 1;
-  if (!mayMissSignal) return { outcome };
-  return { outcome, shutDown: (signal) => session.send(['SHUTDOWN'], signal) };
+  const needsFlush = decision === 'save' && outcome.is === 'stored' && !flushesItsDump(info);
+  if (!mayMissSignal) return { outcome, needsFlush };
+  return { outcome, needsFlush, shutDown: (signal) => session.send(['SHUTDOWN'], signal) };
 }
 
 async function readSavePoints(

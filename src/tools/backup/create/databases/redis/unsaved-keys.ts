@@ -79,6 +79,8 @@ export class UnsavedKeys {
   readonly #work: OperationContext;
   /** The last result for each container. */
   readonly #servers = new Map<string, SavedServer>();
+  /** The UIDs of pods. A later look finds nothing to save, but the earlier dump is not flushed. */
+  readonly #unflushed = new Set<string>();
 
   constructor(cluster: OpenCluster, work: OperationContext) {
     this.#cluster = cluster;
@@ -114,6 +116,7 @@ export class UnsavedKeys {
     const timeoutMs = timeoutOf(this.#work);
     const request = { cluster: this.#cluster, pod, server, claims, signal, timeoutMs };
     const results = await saveKeys(request);
+    if (results.some(({ needsFlush }) => needsFlush)) this.#unflushed.add(uidOf(pod));
     const outcomes: SaveOutcome[] = [];
     for (const { outcome } of results)
       outcomes.push(outcome.is === 'unasked' ? await excused(outcome, server, running) : outcome);
@@ -136,6 +139,11 @@ export class UnsavedKeys {
 
   explainsEmptiness(pod: Pod): boolean {
     return this.#of([pod]).some(({ explainsEmptiness }) => explainsEmptiness);
+  }
+
+  /** Whether a server of the pod was made to save, and has not flushed the rename of its dump. */
+  needsFlush(pod: Pod): boolean {
+    return this.#unflushed.has(uidOf(pod));
   }
 
   /** Whether a stop of these pods would erase the keys of a server without save points. */
