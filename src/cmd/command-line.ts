@@ -9,6 +9,7 @@ import { messageText } from '../core/shell/terminal-message.ts';
 import { chosenWriter, rememberChosenCluster } from './chosen-cluster.ts';
 import { addExamples } from './examples-in-help.ts';
 import { policyNote } from './policy-note.ts';
+import { asBug, isBug, traceOf } from './unexpected-error.ts';
 
 /**
  * Runs the command line and exits the process. The `hidden` commands are internal ones that only
@@ -65,11 +66,13 @@ function withCommandFirst(words: readonly string[]): string[] {
     : [...words];
 }
 
+/** A message may quote a name from a manifest, which must not control the terminal. */
+const safe = (text: string) => text.split(/\r?\n/).map(terminalLine).join('\n');
+
 /** The message with its next step and its code, and a line break, for standard error. */
 export function errorText(error: unknown): string {
+  if (isBug(error)) return errorText(asBug(error)) + safe(traceOf(error));
   const { action, code } = error instanceof OrdinalError ? error : ({} as Partial<OrdinalError>);
-  // The message may quote a name from a manifest, which must not control the terminal.
-  const safe = (text: string) => text.split(/\r?\n/).map(terminalLine).join('\n');
   const cause = safe(`ordinal: ${chosenWriter().message(errorMessage(error))}`);
   const remedy = action && safe(chosenWriter().remedy(action).replace(/\.$/, ''));
   return messageText({ cause, remedy, code }) + policyNote(errorMessage(error));

@@ -240,6 +240,11 @@ export const ERRORS_BY_TOPIC = {
     },
   },
   'Commands and their arguments': {
+    ORD_BUG: {
+      cause: 'Ordinal has met a case that its code does not handle.',
+      remedy:
+        "Report it in the issue tracker of Ordinal's repository, with the command and its output. Remove any secrets first.",
+    },
     ORD_BREAK: {
       cause:
         'A fault cannot be injected or removed: it does not apply to the object, the object is not running, or no controller handled the request.',
