@@ -1,4 +1,5 @@
 // Reads the Secrets and ConfigMaps of a set's pods in the target cluster, and compares them.
+import { overrideVariantsOf } from '../../core/api/core/pod/pod-specs.ts';
 import { requiredObjects } from '../../core/api/core/pod/required-objects.ts';
 import { releaseNameOf } from '../../core/api/meta/helm-release.ts';
 import {
@@ -11,7 +12,6 @@ import { ignoring, isForbidden, isNotFound } from '../../core/api/meta/status-er
 import { isSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { configMaps, secrets } from '../../core/api/resources.ts';
-import { overrideVariantsOf } from '../../core/workload/plan/pod-specs.ts';
 import { setObjects } from '../backup/objects/set-objects.ts';
 import { readConfigs } from '../stops/read-next-pod.ts';
 import {

@@ -1,5 +1,6 @@
 // Moves a set in a loop: read both clusters, then take one step. A set of a Helm release that moves
 // as a whole also reads the records of the other sets, which may hold a step back.
+import { overrideVariantsOf } from '../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isConflict, isForbidden, isInvalid } from '../../core/api/meta/status-error.ts';
@@ -18,7 +19,6 @@ import {
 import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import { monotonicMs } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { overrideVariantsOf } from '../../core/workload/plan/pod-specs.ts';
 import { beginMove, reversing } from './begin.ts';
 import { createTargetObjects } from './bring-objects.ts';
 import { endDesertedMove } from './deserted-move.ts';

@@ -1,5 +1,6 @@
 // Reads both clusters before a move.
 import { podReferences } from '../../core/api/core/pod/pod-references.ts';
+import { overrideVariantsOf } from '../../core/api/core/pod/pod-specs.ts';
 import { defineBuiltinResource } from '../../core/api/define-resource.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { isReleaseRecordOf } from '../../core/api/meta/helm-release.ts';
@@ -9,7 +10,6 @@ import { serviceExports } from '../../core/api/multicluster/service-resources.ts
 import { type AnySet, isSet } from '../../core/api/ordinal/any-set.ts';
 import { annotationOf, hasMovedGate, MOVED_FROM } from '../../core/api/ordinal/move-record.ts';
 import { storageClasses } from '../../core/api/resources.ts';
-import { overrideVariantsOf } from '../../core/workload/plan/pod-specs.ts';
 import { readSetObjects } from '../backup/objects/read-objects.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
 import { setObjects } from '../backup/objects/set-objects.ts';

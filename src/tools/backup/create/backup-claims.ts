@@ -1,4 +1,5 @@
 // Writes the data of all PVCs of a backup, each in the best way that its volume allows.
+import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
@@ -16,7 +17,6 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
-import { podTemplateOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { excludedPaths } from '../format/exclusions.ts';
 import { missingData } from '../format/partial.ts';

@@ -1,6 +1,7 @@
 // Which pod uses which PVCs. The PVCs of one pod share a helper pod, so that new volumes end up on
 // one node or in one zone. Pure.
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import { namedPodTemplatesOf, podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type {
   PersistentVolumeClaim,
   Pod,
@@ -21,7 +22,6 @@ import {
 } from '../../../core/api/ordinal/members.ts';
 import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
-import { namedPodTemplatesOf, podTemplateOf } from '../../../core/workload/plan/pod-specs.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 
 export interface ClaimUser {

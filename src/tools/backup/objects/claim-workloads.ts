@@ -1,5 +1,6 @@
 // The workloads that would start pods on some PVCs: those in the cluster, and those of the backup,
 // which their owner may apply at any moment.
+import { overrideVariantsOf, namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { LabelSelector, Pod, PodTemplateSpec } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import {
@@ -18,7 +19,6 @@ import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import { POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
 import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
-import { overrideVariantsOf, namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { asOwner, findOwners } from '../../owners/find-owners.ts';
 import type { Owner } from '../../owners/plan/suspension.ts';

@@ -1,4 +1,5 @@
 // The objects that belong to what a backup or a restore names. Pure.
+import { namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
@@ -7,7 +8,6 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { isSet } from '../../../core/api/ordinal/any-set.ts';
-import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { scopeName } from '../format/backup-format.ts';
 import { isHelmRecordOf, isRenderedBy } from './helm-release.ts';
 import {

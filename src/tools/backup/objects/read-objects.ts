@@ -1,4 +1,5 @@
 // Lists the objects of a cluster or around one set, and reports the kinds that cannot be read.
+import { overrideVariantsOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { releaseRecordSelector } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import {
@@ -30,7 +31,6 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { discoverKinds } from '../../../core/client/served-kinds.ts';
 import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
-import { overrideVariantsOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { missingObjects } from '../format/partial.ts';
 import { kindsOfLatestRevision, renderedKinds } from './helm-release.ts';

@@ -1,8 +1,8 @@
 // Velero's restore hooks, which an application may rely on and which Ordinal does not run. Pure.
+import { namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { type Warning } from '../../../core/base/pure/warning.ts';
-import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { titleOf } from './stored-objects.ts';
 
 const RESTORE_HOOK = /^(init|post)\.hook\.restore\.velero\.io\/(command|container-image)$/;

@@ -1,5 +1,6 @@
 // The objects that a StatefulSet or an OrdinalSet needs to run elsewhere as it runs here. Pure.
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import { overrideVariantsOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type {
   ControllerRevision,
   LabelSelector,
@@ -22,7 +23,6 @@ import {
 import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { POD_INDEX_LABEL, POD_NAME_LABEL } from '../../../core/volume-copy/plan/member.ts';
-import { overrideVariantsOf } from '../../../core/workload/plan/pod-specs.ts';
 import type { SetName } from './set-name.ts';
 import { accountOfToken } from './stored-objects.ts';
 

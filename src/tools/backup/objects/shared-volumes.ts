@@ -1,7 +1,7 @@
 // Finds the volumes that a pod template names directly, such as `hostPath` and `nfs`. No backup
 // stores their files, and a copy of the workload would share them with the original. Pure.
+import { containersOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { PodSpec, Volume } from '../../../core/api/generated/types.ts';
-import { containersOf } from '../../../core/workload/plan/pod-specs.ts';
 
 /** The volume types that are private to one pod or one namespace. */
 const PRIVATE_TYPES = new Set([

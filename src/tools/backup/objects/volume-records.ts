@@ -1,5 +1,6 @@
 // Describes the volumes of a new backup, so that later backups can tell whether they continue it.
 // Pure.
+import { namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
@@ -15,7 +16,6 @@ import {
   claimName,
   memberClaimParts,
 } from '../../../core/api/ordinal/members.ts';
-import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { scopeName, sha256 } from '../format/backup-format.ts';
 import type { VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
 import { namedClaims } from './claim-users.ts';

@@ -1,4 +1,5 @@
 // Restores an application into an isolated scratch namespace, observes it, and deletes the copy.
+import { namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { isClaim } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -12,7 +13,6 @@ import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/m
 import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { REFUSED } from '../../../core/volume-guard/return-volume.ts';
-import { namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/snapshots/retained-copies.ts';
 import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
 import { deleteUnexaminedClaim, cleanupContextOf } from '../restore/claims/new-volumes.ts';

@@ -1,4 +1,5 @@
 // Chooses what of an application a verification starts, and where its command runs. Pure.
+import { overrideVariantsOf, namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { Deployment, LabelSelector } from '../../../core/api/generated/types.ts';
 import { groupKindOf, apiGroupOf } from '../../../core/api/meta/group-kind.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -6,7 +7,6 @@ import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { overrideVariantsOf, namedPodTemplatesOf } from '../../../core/workload/plan/pod-specs.ts';
 import { isSetName, type SetName } from '../objects/set-name.ts';
 import { workloadObjects } from '../objects/set-objects.ts';
 import { isExternalName, isWorkload, isolationLeakOf } from '../restore/isolated/trial-copy.ts';

@@ -1,8 +1,8 @@
 // The databases that a set runs, also in images that the catalog does not know. Pure.
+import { podSpecsOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { controllerOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../core/api/ordinal/operator-names.ts';
-import { podSpecsOf } from '../../../core/workload/plan/pod-specs.ts';
 import { serversOfPod } from '../../catalog/plan/data/servers.ts';
 import type { Database } from '../../catalog/plan/database.ts';
 

@@ -1,9 +1,9 @@
 // The settings of a set's members as one text, with the variables filled in as the kubelet and a
 // shell would do it. The text may contain passwords, so it is only searched, never printed. Pure.
+import { overrideVariantsOf, containersOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { overrideVariantsOf, containersOf } from '../../../core/workload/plan/pod-specs.ts';
 import {
   entriesOf,
   readSettings,

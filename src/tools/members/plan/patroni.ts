@@ -1,7 +1,7 @@
 // What a copy has to know about Patroni, which keeps its state outside the volumes. Pure.
+import { containersOf, podSpecsOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { containersOf, podSpecsOf } from '../../../core/workload/plan/pod-specs.ts';
 
 /** The annotation with the dynamic configuration. Its record also has the ID of the database. */
 const CONFIGURATION = 'config';

@@ -1,6 +1,7 @@
 // The workloads of a Helm release that are no sets, and so stay behind: the PVCs that they would
 // lose, and the commands that start and stop them.
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import { containersOf, podSpecsOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { CronJob, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -11,7 +12,6 @@ import {
 import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { claimNames, ordinalsOf } from '../../../core/api/ordinal/members.ts';
 import { commandOf, type Command } from '../../../core/base/pure/command.ts';
-import { containersOf, podSpecsOf } from '../../../core/workload/plan/pod-specs.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { workloadWordOf } from './release-parts.ts';
 

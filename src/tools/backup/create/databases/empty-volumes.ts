@@ -1,4 +1,5 @@
 // What a backup does and says if the PVCs of a pod have no file. Pure.
+import { namedPodTemplatesOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import {
   keyOf,
@@ -8,7 +9,6 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { namedPodTemplatesOf } from '../../../../core/workload/plan/pod-specs.ts';
 import {
   ACCEPT_DATA_OUTSIDE,
   acceptsDataOutside,

@@ -1,4 +1,5 @@
 // Finds the databases whose data a copy of their PVCs would lack, before and after that copy.
+import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
@@ -10,7 +11,6 @@ import {
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { HelperPodRequirements } from '../../../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import type { DataOutside } from '../../../catalog/plan/data/data-outside.ts';
 import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
 import { lookForOwnFiles } from '../../../stops/find-own-files.ts';

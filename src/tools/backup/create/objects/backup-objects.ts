@@ -1,4 +1,5 @@
 // Decides which objects go into a backup, and what it has to report about the others.
+import { namedPodTemplatesOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import { groupKindOf, isClaim, isVolume } from '../../../../core/api/meta/group-kind.ts';
 import {
   isTerminating,
@@ -12,7 +13,6 @@ import { MEMBERS_MAX } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { namedPodTemplatesOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import type { DividedSet, LeftOutItem } from '../../format/backup-format.ts';
 import { missingObjects } from '../../format/partial.ts';
 import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';

@@ -1,5 +1,6 @@
 // A restore leaves an existing workload as it is. If that has other PVCs than in the backup, it
 // would never see the restored data.
+import { containersOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
@@ -7,7 +8,6 @@ import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
 import { claimWorkloads, listWorkloads } from '../../objects/claim-workloads.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

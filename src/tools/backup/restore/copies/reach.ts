@@ -1,4 +1,5 @@
 // Finds the ways in which the objects of a restore would reach the original application. Pure.
+import { containersOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { CronJob, Secret } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, apiGroupOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
@@ -8,7 +9,6 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isBelow } from '../../../catalog/plan/data/data-paths.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { sharedVolumesOf, volumeText, writtenVolumesOf } from '../../objects/shared-volumes.ts';

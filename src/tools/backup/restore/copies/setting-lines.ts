@@ -1,9 +1,9 @@
 // Reads and edits the texts from which the programs of an application may take an address. Pure.
 import { isUtf8 } from 'node:buffer';
+import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { ConfigMap, Secret } from '../../../../core/api/generated/types.ts';
 import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
 
 export type EditLine = (line: string) => string;

@@ -1,8 +1,8 @@
 // Decides whether a Sentinel ties a new copy to the original. Sentinels, their primary and its
 // replicas learn of each other, however they are divided into workloads. Pure.
+import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { SENTINEL } from '../../../catalog/plan/peers.ts';
 import { databasesOfSet, runsRedis } from '../../../members/plan/databases-of-set.ts';
 import { namesServiceIn, namesSet } from '../../../members/plan/member-addresses.ts';

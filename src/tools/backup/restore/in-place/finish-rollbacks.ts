@@ -1,5 +1,6 @@
 // During a rollout, the stopped members of an OrdinalSet return with the template that they had
 // (OS-302). After an unfinished rollback, the newer version would therefore open the restored data.
+import { containersOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import {
@@ -22,7 +23,6 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { parseImage } from '../../../catalog/plan/image.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { revisionsByOrdinal } from '../../objects/member-revisions.ts';

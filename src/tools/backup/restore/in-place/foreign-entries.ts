@@ -1,5 +1,6 @@
 // Several applications may share one volume, each through its own `subPath`. A restore in place
 // replaces the whole volume, so it first makes sure that the volume has nothing else.
+import { containersOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
@@ -12,7 +13,6 @@ import {
   findExcludeNames,
   STORAGE_ENTRIES,
 } from '../../../../core/volume-guard/plan/storage-entries.ts';
-import { containersOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 
 /** Enough to show whose files they are. */
 const ENTRIES_MAX = 100;

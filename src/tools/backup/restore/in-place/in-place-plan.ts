@@ -1,4 +1,5 @@
 // Finds out what a restore in place would stop and overwrite. It refuses to mix old and new data.
+import { namedPodTemplatesOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { Pod, Secret } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
@@ -27,7 +28,6 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { namedPodTemplatesOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { moveObstacle } from '../../create/objects/backup-objects.ts';
 import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from '../../objects/claim-workloads.ts';

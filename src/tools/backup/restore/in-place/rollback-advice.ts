@@ -1,4 +1,5 @@
 // Finds the commands that give workloads the images that they have in a backup.
+import { overrideVariantsOf, podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { ReplicaSet } from '../../../../core/api/generated/types.ts';
 import {
   helmReleaseOf,
@@ -26,7 +27,6 @@ import {
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client, ListSelection } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import { overrideVariantsOf, podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { manifestWordsOf, revisionOfRecord } from '../../objects/helm-release.ts';
 import { setWithRevisionTemplate } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';

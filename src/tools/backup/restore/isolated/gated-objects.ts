@@ -1,6 +1,7 @@
 // Some network plugins leave a new pod open until they learn its address, which is after its
 // containers have started. Each pod of an isolated copy therefore begins with an init container,
 // the start gate, that waits until the pod's own connections are blocked. Pure.
+import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type {
   Container,
   LabelSelector,
@@ -10,7 +11,6 @@ import type {
 import { matchesSelector } from '../../../../core/api/meta/match-selector.ts';
 import { controllerOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
-import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

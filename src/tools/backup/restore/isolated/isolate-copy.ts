@@ -1,5 +1,6 @@
 // Cuts the namespace of `restore --isolated` off from the cluster before anything is restored into
 // it, with the NetworkPolicies and the test of `backup verify`.
+import { podTemplateOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { LabelSelector } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, apiGroupOf } from '../../../../core/api/meta/group-kind.ts';
 import { namespacedName, nameOf } from '../../../../core/api/meta/object.ts';
@@ -19,7 +20,6 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { podTemplateOf, podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { listWorkloads } from '../../objects/claim-workloads.ts';
 import { listPods } from '../../objects/list-pods.ts';

@@ -1,4 +1,5 @@
 // Turns the objects of an application into a copy that has no effect outside its namespace. Pure.
+import { overrideVariantsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type {
   Container,
   OwnerReference,
@@ -13,7 +14,6 @@ import { AWAITS_RESTORE, type AnySet, isSet } from '../../../../core/api/ordinal
 import { memberClaimParts, ordinalsOf } from '../../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
-import { overrideVariantsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { withPodSpec } from '../../objects/claim-users.ts';
 import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

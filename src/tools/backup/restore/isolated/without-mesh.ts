@@ -1,12 +1,12 @@
 // Takes the pods of an isolated copy out of service meshes. A mesh's proxy holds its pod until it
 // has reached its control plane, which the isolation forbids. Pure.
+import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { ObjectMeta } from '../../../../core/api/generated/types.ts';
 import { apiGroupOf } from '../../../../core/api/meta/group-kind.ts';
 import { controllerOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { NO_MESH_ANNOTATIONS, NO_MESH_LABELS } from '../../../../core/api/ordinal/addon-marks.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
-import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 
 const MESH_OPT_OUT = {
   // The last label is for Istio's ambient mode.

@@ -1,11 +1,11 @@
 // Which objects must not be created while another one is missing. Pure.
-import { isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   overrideVariantsOf,
   namedPodTemplatesOf,
-} from '../../../../core/workload/plan/pod-specs.ts';
+} from '../../../../core/api/core/pod/pod-specs.ts';
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { databaseKindOf } from '../../../catalog/plan/judge-recovery.ts';
 import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';
 import {

@@ -1,10 +1,10 @@
 // A restore in place keeps the present images. If an upgrade has damaged the data, the newer
 // version would damage the restored data again.
+import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { podTemplateOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
 import { isUndone, setVersionsToRestore } from '../../objects/rollouts.ts';

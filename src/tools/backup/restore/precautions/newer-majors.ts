@@ -1,13 +1,13 @@
 // Finds the containers that would open restored data with a higher major version. Pure.
-import type { Container } from '../../../../core/api/generated/types.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import {
   containersOf,
   overrideVariantsOf,
   podSpecsOf,
   podTemplateOf,
-} from '../../../../core/workload/plan/pod-specs.ts';
+} from '../../../../core/api/core/pod/pod-specs.ts';
+import type { Container } from '../../../../core/api/generated/types.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';

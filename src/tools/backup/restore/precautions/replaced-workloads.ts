@@ -1,5 +1,6 @@
 // Finds the live workloads whose PVCs a restore replaces, with the data that those PVCs get.
 import { podReferences } from '../../../../core/api/core/pod/pod-references.ts';
+import { podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
@@ -8,7 +9,6 @@ import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { podSpecsOf } from '../../../../core/workload/plan/pod-specs.ts';
 import { claimWorkloads, listWorkloads } from '../../objects/claim-workloads.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import type { CheckedRestore } from './precaution.ts';

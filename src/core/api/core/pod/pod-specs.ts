@@ -1,9 +1,9 @@
 // The pod templates of workloads, including those of the overrides of an OrdinalSet.
-import type { Pod, PodTemplateSpec, Container, PodSpec } from '../../api/generated/types.ts';
-import { groupKindOf } from '../../api/meta/group-kind.ts';
-import { nameOf, type KubernetesObject } from '../../api/meta/object.ts';
-import { type AnySet, isSet } from '../../api/ordinal/any-set.ts';
-import { mergeTemplate } from '../../api/ordinal/overrides.ts';
+import type { Pod, PodTemplateSpec, Container, PodSpec } from '../../generated/types.ts';
+import { groupKindOf } from '../../meta/group-kind.ts';
+import { nameOf, type KubernetesObject } from '../../meta/object.ts';
+import { type AnySet, isSet } from '../../ordinal/any-set.ts';
+import { mergeTemplate } from '../../ordinal/overrides.ts';
 
 /** The set, and its variant for each override, whose members may use other objects. */
 export function overrideVariantsOf(set: AnySet): AnySet[] {
