@@ -192,7 +192,7 @@ const COLUMNS = {
     await verifyBackup(run.command.cluster, { ...subjectOf(run), withoutIsolation: true });
   },
   'in-place': restoring({ inPlace: true }),
-  'new-name': planning({ newName: 'copy' }),
+  'new-name': (run) => planning({ newName: 'copy' })({ ...run, isWholeNamespace: undefined }),
   isolated: planning({ newNamespace: 'rehearsal', isolated: true }),
   'new-namespace': restoring({ newNamespace: 'staging' }),
   refresh: planning({ newNamespace: 'staging', inPlace: true }),

@@ -174,6 +174,16 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
   'pull-secret': {
     elsewhere: differing('pull-secret', { stringData: { '.dockerconfigjson': '{"auths":{}}' } }),
   },
+  'redis-and-cronjob': {
+    isWholeNamespace: true,
+    warnings: [
+      {
+        columns: ['new-namespace'],
+        text: /^warning: CronJob .* will run in the copy|^for a copy that cannot reach/,
+        reason: 'Nothing shows what else a CronJob can reach.',
+      },
+    ],
+  },
   'redis-fixed-primary': { warnings: [ADDRESS, OWN_ADDRESSES] },
   'redis-own-image': { empty: /./ },
   'redis-rdb': { empty: /./ },

@@ -1,4 +1,5 @@
 // Infers the contents of a volume from the programs that use it.
+import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
@@ -13,15 +14,12 @@ import {
   holdsHibernatedCluster,
   isOperatorRepository,
 } from '../../catalog/plan/operated-volumes.ts';
-import { fieldOf } from '../../lint/plan/effect/fields.ts';
 import { isCustom } from './operators.ts';
 import { isUsed, type Volume } from './volume.ts';
 
 /** The pod spec of a pod, a workload or a CronJob. */
-export const podSpecOf = (user: KubernetesObject) =>
-  (fieldOf(user, 'spec.jobTemplate.spec.template.spec') ??
-    fieldOf(user, 'spec.template.spec') ??
-    fieldOf(user, 'spec')) as PodSpec;
+export const podSpecOf = (user: KubernetesObject): PodSpec =>
+  podTemplateOf(user)?.spec ?? { containers: [] };
 
 /**
  * The containers that mount the volume. Those of Jobs are left out, because they only access the

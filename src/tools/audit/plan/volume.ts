@@ -1,4 +1,5 @@
 // Joins each PVC with its PersistentVolume, its pods and the workloads that refer to it.
+import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type {
   CronJob,
   PersistentVolume,
@@ -97,7 +98,7 @@ function referencesIn(inventory: Inventory) {
     }
   }
   for (const cronJob of listOf<CronJob>(inventory, 'cronjobs.batch')) {
-    for (const volume of cronJob.spec?.jobTemplate.spec?.template.spec?.volumes ?? []) {
+    for (const volume of podTemplateOf(cronJob)?.spec?.volumes ?? []) {
       const name = volume.persistentVolumeClaim?.claimName;
       if (name !== undefined) append(workloads, `${namespaceOf(cronJob)}/${name}`, cronJob);
     }

@@ -1,6 +1,6 @@
 // The workloads that would start pods on some PVCs: those in the cluster, and those of the backup,
 // which their owner may apply at any moment.
-import { overrideVariantsOf, namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
+import { podTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { LabelSelector, Pod, PodTemplateSpec } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import {
@@ -99,9 +99,7 @@ export function isPodOf({ object, selector }: ClaimWorkload, pod: Pod): boolean 
 }
 
 function workloadOf(object: KubernetesObject, wanted: readonly string[]) {
-  const templates = isSet(object)
-    ? overrideVariantsOf(object).map(({ spec }) => spec?.template ?? {})
-    : namedPodTemplatesOf(object).map(([, template]) => template);
+  const templates = podTemplatesOf(object);
   const named = wanted.filter((claim) =>
     templates.some((candidate) => namedClaims(candidate).has(claim)),
   );

@@ -1,5 +1,5 @@
 // The objects that belong to what a backup or a restore names. Pure.
-import { namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
+import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
@@ -54,7 +54,7 @@ export function subjectObjects(
 function withDependencies(near: readonly KubernetesObject[], object: KubernetesObject) {
   const name = { kind: object.kind, namespace: namespaceOf(object), name: nameOf(object) };
   if (isSet(object)) return setObjects(near, name);
-  const [[, template] = []] = namedPodTemplatesOf(object);
+  const template = podTemplateOf(object);
   if (template) {
     const workload = { ...object, spec: { template } };
     return [object, ...workloadObjects(near, workload)];

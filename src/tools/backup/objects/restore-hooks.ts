@@ -1,7 +1,6 @@
 // Velero's restore hooks, which an application may rely on and which Ordinal does not run. Pure.
-import { namedPodTemplatesOf } from '../../../core/api/core/pod/pod-specs.ts';
+import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { type Warning } from '../../../core/base/pure/warning.ts';
 import { titleOf } from './stored-objects.ts';
 
@@ -10,7 +9,7 @@ const RESTORE_HOOK = /^(init|post)\.hook\.restore\.velero\.io\/(command|containe
 /** A warning for each workload whose pods have such annotations. */
 export function restoreHookWarnings(objects: readonly KubernetesObject[]): Warning[] {
   return objects.flatMap((object): Warning[] => {
-    const template = isSet(object) ? object.spec?.template : namedPodTemplatesOf(object)[0]?.[1];
+    const template = podTemplateOf(object);
     const keys = Object.keys(template?.metadata?.annotations ?? {});
     const hooks = keys.filter((key) => RESTORE_HOOK.test(key));
     if (hooks.length === 0) return [];

@@ -1,7 +1,7 @@
 // The workloads of a Helm release that are no sets, and so stay behind: the PVCs that they would
 // lose, and the commands that start and stop them.
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
-import { containersOf, podSpecsOf } from '../../../core/api/core/pod/pod-specs.ts';
+import { podTemplateOf, containersOf, podSpecsOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { CronJob, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import {
   controllerOf,
@@ -36,9 +36,6 @@ export interface ReleaseSide {
 /** No node has this label, so a DaemonSet that selects it has no pods. */
 const STOPPED_LABEL = 'ordinal.dev/stopped';
 
-const templateOf = (workload: KubernetesObject) =>
-  ((workload as CronJob).spec?.jobTemplate ?? (workload as AnySet)).spec?.template;
-
 const claimsOf = (pod: Pick<Pod, 'spec'> | undefined) => [
   ...podReferences({ metadata: {}, spec: pod?.spec } as Pod).claims,
 ];
@@ -48,7 +45,7 @@ export const otherWorkloadsOf = ({ own }: ReleaseSide) => own.filter((one) => !i
 export function isStopped(workload: KubernetesObject): boolean {
   if (workload.kind === 'CronJob') return (workload as CronJob).spec?.suspend === true;
   if (workload.kind === 'Deployment') return (workload as AnySet).spec?.replicas === 0;
-  return templateOf(workload)?.spec?.nodeSelector?.[STOPPED_LABEL] !== undefined;
+  return podTemplateOf(workload)?.spec?.nodeSelector?.[STOPPED_LABEL] !== undefined;
 }
 
 /** Stops the workload, or starts its namesake in the other cluster as this one runs. */
@@ -91,7 +88,7 @@ export function foreignClaimsOf(side: ReleaseSide): ForeignClaim[] {
   ];
   const uses = [
     ...otherWorkloadsOf(side).map((workload) => ({
-      names: claimsOf(templateOf(workload)),
+      names: claimsOf(podTemplateOf(workload)),
       owner: workload,
       workload,
     })),

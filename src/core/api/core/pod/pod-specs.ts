@@ -27,26 +27,32 @@ interface Workload {
   };
 }
 
+/** The template of any kind of workload. A pod is its own template. */
+export function podTemplateOf(object: KubernetesObject): PodTemplateSpec | undefined {
+  const kind = groupKindOf(object);
+  if (kind === '/Pod') return object as Pod;
+  if (!isSet(object) && !/^(apps|batch)\/|^\/ReplicationController$/.test(kind)) return undefined;
+  const { spec } = object as Workload;
+  return spec?.template ?? spec?.jobTemplate?.spec?.template;
+}
+
+/** The template with a name for messages. An OrdinalSet has none, because its members differ. */
 export function namedPodTemplatesOf(
   object: KubernetesObject,
 ): [name: string, template: PodTemplateSpec][] {
-  const kind = groupKindOf(object);
-  if (kind === '/Pod') return [[nameOf(object), object as Pod]];
-  if (!/^(apps|batch)\//.test(kind)) return [];
-  const { spec } = object as Workload;
-  const template = spec?.template ?? spec?.jobTemplate?.spec?.template;
-  return template ? [[`${object.kind} ${nameOf(object)}`, template]] : [];
+  const template = object.kind === 'OrdinalSet' ? undefined : podTemplateOf(object);
+  const name = object.kind === 'Pod' ? nameOf(object) : `${object.kind} ${nameOf(object)}`;
+  return template ? [[name, template]] : [];
 }
 
-/** Like `namedPodTemplatesOf`, but also for an OrdinalSet. */
-export const podTemplateOf = (object: KubernetesObject): PodTemplateSpec | undefined =>
-  isSet(object) ? object.spec?.template : namedPodTemplatesOf(object)[0]?.[1];
-
-/** The specs of a workload's pods, with one for each override of a set. */
-export const podSpecsOf = (object: KubernetesObject): PodSpec[] =>
+/** The templates of a workload's pods, with one for each override of a set. */
+export const podTemplatesOf = (object: KubernetesObject): PodTemplateSpec[] =>
   (isSet(object) ? overrideVariantsOf(object) : [object]).flatMap(
-    (one) => podTemplateOf(one)?.spec ?? [],
+    (one) => podTemplateOf(one) ?? [],
   );
+
+export const podSpecsOf = (object: KubernetesObject): PodSpec[] =>
+  podTemplatesOf(object).flatMap(({ spec }) => spec ?? []);
 
 export const containersOf = (spec: PodSpec): Container[] => [
   ...(spec.initContainers ?? []),

@@ -1,6 +1,10 @@
 // Finds the ways in which the objects of a restore would reach the original application. Pure.
-import { containersOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
-import type { CronJob, Secret } from '../../../../core/api/generated/types.ts';
+import {
+  podTemplateOf,
+  containersOf,
+  podSpecsOf,
+} from '../../../../core/api/core/pod/pod-specs.ts';
+import type { Secret } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, apiGroupOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
@@ -166,7 +170,7 @@ export function scheduleReach(
   if (suspend === true || paused === true) return [];
   if (isCustom(object) && SCHEDULE_KINDS.test(object.kind))
     return ["is a schedule that writes to the same location as the original's"];
-  const pod = (object as CronJob).spec?.jobTemplate?.spec?.template.spec;
+  const pod = podTemplateOf(object)?.spec;
   if (groupKindOf(object) !== 'batch/CronJob' || !pod) return [];
   const locations = containersOf(pod).flatMap((container) => {
     const { command = [], args = [], env = [], volumeMounts = [] } = container;

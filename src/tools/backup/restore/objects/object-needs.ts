@@ -1,8 +1,5 @@
 // Which objects must not be created while another one is missing. Pure.
-import {
-  overrideVariantsOf,
-  namedPodTemplatesOf,
-} from '../../../../core/api/core/pod/pod-specs.ts';
+import { podTemplatesOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
@@ -30,8 +27,5 @@ export function dependsOnMissing(
   if (isDatabaseCustomResource(all, object)) return operatedObjects(all, object).includes(missing);
   if (!isClaim(missing)) return false;
   if (isSet(object) && isClaimOfActiveMember(missing, object)) return true;
-  const templates = isSet(object)
-    ? overrideVariantsOf(object).map(({ spec }) => spec?.template ?? {})
-    : namedPodTemplatesOf(object).map(([, template]) => template);
-  return templates.some((template) => namedClaims(template).has(nameOf(missing)));
+  return podTemplatesOf(object).some((template) => namedClaims(template).has(nameOf(missing)));
 }

@@ -1,9 +1,9 @@
 // The long-running workloads, and the PVCs that these pods mount.
+import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type {
   Container,
   LabelSelector,
   PersistentVolumeClaim,
-  Pod,
   PodSpec,
 } from '../../../../core/api/generated/types.ts';
 import { isBuiltIn } from '../../../../core/api/meta/built-in.ts';
@@ -44,11 +44,11 @@ export function workloadOf(object: KubernetesObject): Workload | undefined {
   return podWorkloadOf(object);
 }
 
-/** Describes the pods of a workload or a Job. */
+/** Describes the pods of any workload, also of a Job or a CronJob. */
 export function podWorkloadOf(object: KubernetesObject): Workload {
   // The cast is safe, because the other kinds have a subset of a set's fields.
   const { spec } = object as AnySet;
-  const template = object.kind === 'Pod' ? (object as Pod) : spec?.template;
+  const template = podTemplateOf(object);
   const pod: Partial<PodSpec> = template?.spec ?? {};
   const replicas = spec?.replicas ?? 1;
   // A set that is scaled to zero counts as having one member, because that member's PVC probably

@@ -1,4 +1,5 @@
 // What the successful runs of a CronJob have backed up.
+import { podTemplateOf } from '../../../../../core/api/core/pod/pod-specs.ts';
 import type { CronJob, Job } from '../../../../../core/api/generated/types.ts';
 import { namespaceOf } from '../../../../../core/api/meta/object.ts';
 import { shortClaimKey, storedClaimsOf } from '../../../../backup/plan/stored-claims.ts';
@@ -18,7 +19,7 @@ export interface ScheduledBackupRun extends BackupCall {
 type Outcome = { readonly atMs: number; readonly startMs: number } | DoubtfulBackup;
 
 export const callsOfCronJob = (cronJob: CronJob) =>
-  backupCallsOf(cronJob.spec?.jobTemplate.spec?.template.spec, namespaceOf(cronJob));
+  backupCallsOf(podTemplateOf(cronJob)?.spec, namespaceOf(cronJob));
 
 /**
  * Returns a CronJob's successful runs. `jobs` are its Jobs, each of which keeps the pod template
