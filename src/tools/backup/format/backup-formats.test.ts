@@ -37,6 +37,7 @@ it.for([
     const wanted = {
       cluster: { client } as unknown as OpenCluster,
       set: 'shop/web',
+      objects,
       recipients: row.encrypts ? [await identityToRecipient(identity)] : undefined,
       collect: async () => ({ objects, leftOut: [], details: DETAILS[row.what] }),
     };

@@ -106,7 +106,7 @@ async function backUp({
     return { objects: [secret, ...claims, ...objects], leftOut };
   };
   const wanted = { cluster: clusterOf('here'), set: 'shop/web', keep: undefined, collect, ...rest };
-  return await writeBackup(rest.to ?? place(), wanted, work);
+  return await writeBackup(rest.to ?? place(), { ...wanted, objects }, work);
 }
 
 const read = (options: ReadBackupOptions = {}, scope = 'shop.web') =>
@@ -278,6 +278,27 @@ it('clear text is refused after an encrypted backup of the same subject and clus
   await backUp({ set: 'wiki/web' });
   await backUp({ cluster: clusterOf('there') });
   await expect(backUp()).rejects.toThrow('in clear text');
+});
+
+it('clear text is refused if the newest backup of an application in it is encrypted', async () => {
+  const { recipients } = await newKey('key');
+  const [web, db] = ['web', 'db'].map((name) => ({
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { namespace: 'shop', name },
+  }));
+  const wider = ['shop/release.store', 'shop/namespace.shop', undefined];
+  for (const set of wider) await backUp({ set, objects: [web!, db!] });
+  await backUp({ set: 'shop/db', objects: [db!], recipients });
+  await backUp({ objects: [web!] });
+  for (const set of wider) {
+    await expect(backUp({ set, objects: [web!, db!] })).rejects.toThrow(
+      /the last backup of shop\.db, \S+-shop\.db, is encrypted/,
+    );
+    await backUp({ set, objects: [web!, db!], cluster: clusterOf('there') });
+    await backUp({ set, objects: [web!] });
+  }
+  await backUp({ set: undefined, objects: [web!, db!], recipients });
 });
 
 describe('a backup file', () => {

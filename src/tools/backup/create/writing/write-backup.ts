@@ -87,6 +87,8 @@ export interface NewBackup extends EncryptionOptions, RetentionPolicy {
   readonly source?: string;
   /** As in `BackupInfo`; undefined for a backup of everything. */
   readonly set: string | undefined;
+  /** What is known of its objects before it begins. */
+  readonly objects: readonly KubernetesObject[];
   /** Writes the data of the volumes to `output`, and returns what else the backup contains. */
   collect(output: BackupOutput): Promise<BackupContent>;
 }
@@ -109,7 +111,7 @@ export async function writeBackup(
   const scope = backupScopeOf(name);
   const older = names.filter((other) => other < name && backupScopeOf(other) === scope);
   const earlier = await findEarlier(place, older, here);
-  if (!encryption) await refuseClearText(place, { scope, names, here });
+  if (!encryption) await refuseClearText(place, { ...wanted, scope, names, here });
   work.signal.throwIfAborted();
   const draft = await place.create(name, work.warn);
   const written = { bytes: 0, newBytes: 0 };

@@ -76,6 +76,7 @@ export async function previousData(
       const wanted = {
         cluster,
         set: setKeyOf(subject),
+        objects: subjectObjects(backup.objects, subject),
         recipients: backup.info.recipients,
         collect,
       };
@@ -142,6 +143,7 @@ async function refuseClearText(
   const place = isLocalSource ? (await openLocation(options.from, {})).place : target;
   const last = await lastBackupIfEncrypted(place, {
     scope: scopeName(setKeyOf(subject)),
+    objects: subjectObjects(backup.objects, subject),
     // Storing the data reports a location that cannot be read, and checks its encryption again.
     names: await place.list().catch(() => []),
     here: await readClusterIdentity(client, subject.namespace),
