@@ -8,13 +8,15 @@ import {
   persistentVolumes,
   storageClasses,
 } from '../../src/core/api/resources.ts';
+import { groupSnapshotDefinitions } from '../../src/core/api/snapshot/group-snapshot-definitions.ts';
+import { volumeGroupSnapshots } from '../../src/core/api/snapshot/group-snapshot-resources.ts';
 import { snapshotDefinitions } from '../../src/core/api/snapshot/snapshot-definitions.ts';
 import {
   volumeSnapshotContents,
   volumeSnapshots,
 } from '../../src/core/api/snapshot/snapshot-resources.ts';
 import { STORAGE_PROVISIONER } from '../../src/core/api/storage/volume-disk.ts';
-import { systemClock } from '../../src/core/base/clock.ts';
+import { monotonicMs, systemClock } from '../../src/core/base/clock.ts';
 import { type Warning, warningLine } from '../../src/core/base/pure/warning.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
@@ -30,7 +32,9 @@ import {
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });
-beforeAll(() => applyManifests(cluster.client, snapshotDefinitions));
+beforeAll(() =>
+  applyManifests(cluster.client, [...snapshotDefinitions, ...groupSnapshotDefinitions]),
+);
 
 const DRIVER = 'disks.example.com';
 const JOB = 'ordinal-backup-b2c4d';
@@ -183,9 +187,42 @@ test('a persistent snapshot error fails the backup, and its snapshot is not reta
   expect(await contentPolicy(content)).toBe('Delete');
 });
 
+test('an earlier error does not shorten the wait for the upload of a snapshot that is cut', async () => {
+  const { taking, report } = await failingSnapshot(BUSY);
+  await report({ creationTime: '2027-01-01T00:00:00Z' });
+  speedUpTime(2000);
+  const startMs = monotonicMs(systemClock);
+  await vi.waitUntil(() => monotonicMs(systemClock) - startMs > 3600_000, { timeout: 20_000 });
+  await report({ readyToUse: true, error: null });
+  expect(await taking).toHaveLength(1);
+});
+
 test('a backup fails immediately with ORD_SNAPSHOT if there is no default VolumeSnapshotClass', async () => {
   const { taking, warnings } = await failingSnapshot('cannot find default snapshot class');
   speedUpTime(20);
   await expect(taking).rejects.toMatchObject({ code: 'ORD_SNAPSHOT' });
   expect(warnings).toEqual([]);
+});
+
+test('the hook after a group snapshot runs when the group is cut, before its upload', async () => {
+  const { namespace, claim, work } = await setUp();
+  const group = { selector: { matchLabels: { app: 'db' } }, claims: [claim], groupClass: {} };
+  const name = { namespace, name: `${JOB}-0` };
+  const report = (status: object) =>
+    cluster.client
+      .resource(volumeGroupSnapshots)
+      .patch({ ...name, subresource: 'status' }, { type: 'merge', body: { status } });
+  const [onCut, onFailure] = [vi.fn(async () => {}), vi.fn()];
+  const owner = { apiVersion: 'batch/v1', kind: 'Job', name: JOB, uid: 'job' };
+  const plan = { groups: [group], classes: new Map() };
+  const request = { plan, owner, omitsUnchangedSince: undefined, onFailure, onCut };
+  const taking = takeSnapshots(cluster.client, request, work);
+  await vi.waitUntil(() => cluster.get(volumeGroupSnapshots, name), { timeout: 20_000 });
+  expect(onCut).not.toHaveBeenCalled();
+  await report({ creationTime: '2027-01-01T00:00:00Z', readyToUse: false });
+  await vi.waitUntil(() => onCut.mock.calls.length > 0, { timeout: 20_000 });
+  await report({ readyToUse: true });
+  // A later snapshot of a PVC that the group lacks would be from after the hook.
+  expect(await taking).toEqual([]);
+  expect(onFailure.mock.calls).toMatchObject([[[claim], { code: 'ORD_SNAPSHOT' }]]);
 });

@@ -6,7 +6,13 @@ import type {
   OwnerReference,
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
-import { keyOf, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
+import {
+  keyOf,
+  namespacedName,
+  nameOf,
+  namespaceOf,
+  uidOf,
+} from '../../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
 import {
   ignoring,
@@ -33,6 +39,7 @@ import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
+import { newJobName } from '../../../../core/volume-copy/leased-job.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -103,7 +110,7 @@ export async function planSnapshots(
 /** Receives PVCs that could not be read. If it throws, the whole backup fails. */
 export type OnFailure = (claims: readonly PersistentVolumeClaim[], error: unknown) => void;
 
-interface SnapshotRequest {
+export interface SnapshotRequest {
   readonly plan: SnapshotPlan;
   readonly owner: OwnerReference;
   /** See `OMIT_UNCHANGED_SINCE`. */
@@ -125,16 +132,49 @@ export async function takeSnapshots(
   request: SnapshotRequest,
   work: OperationContext,
 ): Promise<ClaimSnapshot[]> {
-  const { onFailure, onCut } = request;
+  const { plan, onFailure, onCut } = request;
   const created: AnySnapshot[] = [];
+  const { takeOne, takeGroup } = snapshotCreator(client, { ...request, created });
+  const inTurn = async <T>(all: Requested[], step: (one: Requested) => Promise<T | T[]>) => {
+    const results: (T | T[])[] = [];
+    for (const one of all) results.push(await step(one).catch(failing(one.claims)));
+    return results.flat() as T[];
+  };
+  const failing = (claims: readonly PersistentVolumeClaim[]) => (error: unknown) => {
+    onFailure(claims, error);
+    return [];
+  };
+  const untilCut = (one: Requested) =>
+    awaitSnapshot(client, { ...one, isCutEnough: true }, work).then(() => one);
+  const membersOf = async (one: Requested): Promise<Requested[]> => {
+    if (!isGroup(one.snapshot)) return [one];
+    await awaitSnapshot(client, one, work);
+    const members = await snapshotsOfGroup(client, one.snapshot);
+    created.push(...members);
+    const ofClaim = async (claim: PersistentVolumeClaim) => {
+      const isOfClaim = ({ spec }: VolumeSnapshot) =>
+        spec.source.persistentVolumeClaimName === nameOf(claim);
+      const snapshot = members.find(isOfClaim);
+      if (snapshot) return { ...one, claims: [claim], snapshot };
+      // A snapshot of its own would be cut after the application has been unlocked.
+      if (onCut) throw snapshotError(claim, `group ${keyOf(one.snapshot)} does not have it`);
+      return await takeOne(claim);
+    };
+    return await Promise.all(one.claims.map(ofClaim));
+  };
+  const untilReady = async (one: Requested): Promise<ClaimSnapshot> => {
+    const snapshot = (await awaitSnapshot(client, one, work)) as VolumeSnapshot;
+    return { claim: one.claims[0]!, snapshot, moment: one.moment };
+  };
   try {
-    let taken = await requestAll(client, { ...request, created }, work);
+    const requests = plan.groups.map((group) => takeGroup(group).catch(failing(group.claims)));
+    let taken = (await Promise.all(requests)).flat();
     request.onRequested?.();
     if (onCut) {
-      taken = await awaitAll(client, { taken, onFailure, isCutEnough: true }, work);
+      taken = await inTurn(taken, untilCut);
       await onCut();
     }
-    return await awaitAll(client, { taken, onFailure, isCutEnough: false }, work);
+    return await inTurn(await inTurn(taken, membersOf), untilReady);
   } finally {
     await Promise.all(created.map((snapshot) => setContentPolicyDelete(client, snapshot)));
   }
@@ -142,13 +182,20 @@ export async function takeSnapshots(
 
 type AnySnapshot = VolumeSnapshot | VolumeGroupSnapshot;
 
+const isGroup = (snapshot: AnySnapshot): snapshot is VolumeGroupSnapshot =>
+  snapshot.kind === 'VolumeGroupSnapshot';
+
+/** The snapshot of one PVC, or of a group. */
+interface Requested extends Pick<ClaimSnapshot, 'moment'>, Pick<ClaimGroup, 'claims'> {
+  readonly snapshot: AnySnapshot;
+}
+
 /** `created` receives each snapshot, also if the request for another one fails. */
-async function requestAll(
+function snapshotCreator(
   client: Client,
   request: SnapshotRequest & { readonly created: AnySnapshot[] },
-  work: OperationContext,
-): Promise<ClaimSnapshot[]> {
-  const { plan, owner, omitsUnchangedSince, onFailure, created } = request;
+) {
+  const { plan, owner, omitsUnchangedSince, created } = request;
   const namespace = namespaceOf(plan.groups[0]?.claims[0] ?? {});
   let count = 0;
   const newMetadata = () => ({
@@ -159,7 +206,11 @@ async function requestAll(
       annotations: { [OMIT_UNCHANGED_SINCE]: `${omitsUnchangedSince}` },
     }),
   });
-  const takeOne = async (claim: PersistentVolumeClaim): Promise<ClaimSnapshot> => {
+  const requested = (claims: Requested['claims'], snapshot: AnySnapshot): Requested => {
+    created.push(snapshot);
+    return { claims, snapshot, moment: uidOf(snapshot) };
+  };
+  const takeOne = async (claim: PersistentVolumeClaim) => {
     const wanted = snapshotOf(claim, newMetadata(), plan.classes.get(claim));
     const snapshot = await client
       .resource(volumeSnapshots)
@@ -168,50 +219,26 @@ async function requestAll(
         if (!isNotFound(cause) && !isForbidden(cause)) throw cause;
         throw snapshotError(claim, errorMessage(cause));
       });
-    created.push(snapshot);
-    return { claim, snapshot, moment: uidOf(snapshot) };
+    return requested([claim], snapshot);
   };
   const takeGroup = async ({ selector, claims, groupClass }: SnapshotPlan['groups'][number]) => {
     const wanted = selector && groupClass && groupSnapshotOf(selector, newMetadata(), groupClass);
     const group = wanted && (await createGroup(client, wanted));
-    if (group) created.push(group);
-    const members = group ? await snapshotsOfGroup(client, { group, claims }, work) : [];
-    created.push(...members);
-    return await Promise.all(
-      claims.map(async (claim) => {
-        const isOfClaim = ({ spec }: VolumeSnapshot) =>
-          spec.source.persistentVolumeClaimName === nameOf(claim);
-        const snapshot = members.find(isOfClaim);
-        return group && snapshot ? { claim, snapshot, moment: uidOf(group) } : await takeOne(claim);
-      }),
-    );
+    return group ? [requested(claims, group)] : await Promise.all(claims.map(takeOne));
   };
-  const failing = (claims: readonly PersistentVolumeClaim[]) => (error: unknown) => {
-    onFailure(claims, error);
-    return undefined;
-  };
-  const requests = plan.groups.map((group) => takeGroup(group).catch(failing(group.claims)));
-  return (await Promise.all(requests)).flatMap((group) => group ?? []);
+  return { takeOne, takeGroup };
 }
 
-async function awaitAll(
+/** Asks with a dry run whether the group would get a group snapshot. */
+export async function canSnapshotTogether(
   client: Client,
-  wanted: { taken: readonly ClaimSnapshot[]; onFailure: OnFailure; isCutEnough: boolean },
-  work: OperationContext,
-): Promise<ClaimSnapshot[]> {
-  const ready: ClaimSnapshot[] = [];
-  for (const taken of wanted.taken) {
-    const { claim, snapshot } = taken;
-    const name = { namespace: namespaceOf(claim), name: nameOf(snapshot) };
-    const read = async () => await client.resource(volumeSnapshots).get(name);
-    const awaited = { source: `PVC ${keyOf(claim)}`, claim, isCutEnough: wanted.isCutEnough };
-    try {
-      ready.push({ ...taken, snapshot: await awaitReadyToUse(read, awaited, work) });
-    } catch (error) {
-      wanted.onFailure([claim], error);
-    }
-  }
-  return ready;
+  { selector, claims }: ClaimGroup,
+): Promise<boolean> {
+  const groupClass = selector && (await snapshotClasses(client).ofGroup(claims));
+  if (!selector || !groupClass) return false;
+  const metadata = { namespace: namespaceOf(claims[0]!), name: newJobName() };
+  const wanted = groupSnapshotOf(selector, metadata, groupClass);
+  return (await createGroup(client, wanted, { dryRun: true })) !== undefined;
 }
 
 function snapshotOf(
@@ -234,37 +261,32 @@ function groupSnapshotOf(
 }
 
 /** Undefined if the cluster has no group snapshots, or this user may not create one. */
-async function createGroup(client: Client, group: VolumeGroupSnapshot) {
+async function createGroup(client: Client, group: VolumeGroupSnapshot, options = {}) {
   return await client
     .resource(volumeGroupSnapshots)
-    .create(group)
+    .create(group, options)
     .catch(ignoring(isNotFoundOrForbidden));
 }
 
-async function snapshotsOfGroup(
-  client: Client,
-  { group, claims }: Pick<ClaimGroup, 'claims'> & { readonly group: VolumeGroupSnapshot },
-  work: OperationContext,
-): Promise<VolumeSnapshot[]> {
+async function snapshotsOfGroup(client: Client, group: VolumeGroupSnapshot) {
   const namespace = namespaceOf(group);
-  const read = async () =>
-    await client.resource(volumeGroupSnapshots).get({ namespace, name: nameOf(group) });
-  await awaitReadyToUse(read, { source: `group ${keyOf(group)}`, claim: claims[0]! }, work);
   const { items } = await client.resource(volumeSnapshots).list({ namespace });
   return items.filter(({ metadata: { ownerReferences = [] } }) =>
     ownerReferences.some(({ uid }) => uid === uidOf(group)),
   );
 }
 
-async function awaitReadyToUse<T extends AnySnapshot>(
-  read: () => Promise<T>,
-  {
-    source,
-    claim,
-    isCutEnough,
-  }: { source: string; claim: PersistentVolumeClaim; isCutEnough?: boolean },
+async function awaitSnapshot(
+  client: Client,
+  { snapshot, claims, isCutEnough }: Requested & { readonly isCutEnough?: boolean },
   work: OperationContext,
-): Promise<T> {
+): Promise<AnySnapshot> {
+  const source = isGroup(snapshot) ? `group ${keyOf(snapshot)}` : `PVC ${keyOf(claims[0]!)}`;
+  const isOwnDriver = claimProvisionerOf(claims[0]!) === LOCAL_PROVISIONER;
+  const read = (): Promise<AnySnapshot> =>
+    isGroup(snapshot)
+      ? client.resource(volumeGroupSnapshots).get(namespacedName(snapshot))
+      : client.resource(volumeSnapshots).get(namespacedName(snapshot));
   const { signal, timeoutMs = SNAPSHOT_MS_MAX } = work;
   let message: string | undefined;
   const beganMs = monotonicMs(systemClock);
@@ -279,11 +301,12 @@ async function awaitReadyToUse<T extends AnySnapshot>(
       throw failure(source, 'no snapshot controller has handled the request');
     }
     message = status?.error?.message;
+    // The snapshot controller clears an error only when the snapshot is ready, after its upload.
+    if (status?.creationTime && !isOwnDriver) return undefined;
     failedMs = message === undefined ? undefined : (failedMs ?? nowMs);
     if (message === undefined || nowMs - (failedMs ?? nowMs) < FINAL_ERROR_MS) return undefined;
-    // The error of a third-party CSI driver is not final: the request is retried, and the error is
-    // cleared if a retry succeeds.
-    const isFinal = claimProvisionerOf(claim) === LOCAL_PROVISIONER || MISCONFIGURED.test(message);
+    // The error of a third-party CSI driver is not final, because the request is retried.
+    const isFinal = isOwnDriver || MISCONFIGURED.test(message);
     if (isFinal || nowMs - (failedMs ?? nowMs) > timeoutOf(work)) throw failure(source, message);
     if (!isReported) work.warn(`the snapshot of ${source} is being retried: ${message}`);
     isReported = true;
