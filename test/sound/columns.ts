@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { claimNames } from '../../src/core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
+import { statusError } from '../../src/core/api/meta/status-error.ts';
 import { type AnySet, isSet } from '../../src/core/api/ordinal/any-set.ts';
 import { nodes } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { errorMessage } from '../../src/core/base/errors.ts';
+import type { TransportRequest } from '../../src/core/client/transport.ts';
 import { judgeEmptiness } from '../../src/core/volume-guard/plan/judge-emptiness.ts';
 import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
 import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';
@@ -37,6 +39,8 @@ export interface Application {
   readonly writesOnlyDump?: true | undefined;
   /** The image that its server gets after the backups, before the restore in place. */
   readonly upgradedTo?: string | undefined;
+  /** Its user may not create group snapshots. */
+  readonly lacksGroupSnapshots?: true | undefined;
   /** The backups and restores are of the namespace, and not only of the set. */
   readonly isWholeNamespace?: true | undefined;
   /** The objects that the other cluster has before the move. */
@@ -234,6 +238,10 @@ export async function outcomesOf(
   const sites = [await stage.startSite('a', 1), await stage.startSite('b', 2)] as const;
   const manifests = application.manifests.map(placed);
   const outcomes = new Map<ColumnName, Outcome>();
+  const admit = ({ method, path }: TransportRequest) => {
+    if (application.lacksGroupSnapshots && method === 'POST' && path.includes('groupsnapshots'))
+      throw statusError('Forbidden', 'not for this user');
+  };
   const { violation } = await stage.play(async () => {
     if (application.runtime) await setRuntime(sites[0], application.runtime);
     for (const object of manifests) await sites[0].create(object);
@@ -250,7 +258,7 @@ export async function outcomesOf(
       await stage.time.pass(2000);
       await runServers(site, application);
       const set = (await site.get(manifests.find(isSet)!)) as AnySet;
-      await stage.command(column, optionsOf(site), async (command) => {
+      await stage.command(column, { ...optionsOf(site), admit }, async (command) => {
         const call: Column = COLUMNS[column];
         const reasons = await call({ ...application, stage, sites, manifests, set, command }).catch(
           (error: unknown) => [errorMessage(error)],

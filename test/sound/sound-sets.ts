@@ -170,6 +170,16 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
       },
     ],
   },
+  'pg-separate-dumps': {
+    lacksGroupSnapshots: true,
+    warnings: [
+      {
+        columns: ['snapshot'],
+        text: /were snapshotted separately/,
+        reason: 'The dumps are from another moment, which does the database no harm.',
+      },
+    ],
+  },
   'pg-two-pvcs': { empty: /^dumps/ },
   'pull-secret': {
     elsewhere: differing('pull-secret', { stringData: { '.dockerconfigjson': '{"auths":{}}' } }),

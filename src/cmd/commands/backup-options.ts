@@ -28,7 +28,7 @@ export const shareCredentialsOption = () =>
 export const allowDowntimeOption = () =>
   new Option(
     '--allow-downtime',
-    'use snapshots where the storage has them, and stop pods to copy the other volumes',
+    'stop pods to copy the volumes that have no snapshots, or no consistent ones',
   );
 
 export const excludeNamespaceOption = (effect: string) =>

@@ -1,7 +1,7 @@
 // The handle through which commands and programs use any cluster.
 import type { Client } from './client.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
-import type { ExecCommand, ExecOutcome } from './exec.ts';
+import { execInPod, type ExecCommand, type ExecOutcome } from './exec.ts';
 
 export interface ClusterOptions {
   /**
@@ -25,3 +25,6 @@ export interface OpenCluster {
   /** The requested namespace, or else that of the context. */
   readonly namespace: string;
 }
+
+export const execIn = ({ connection, exec }: OpenCluster, call: ExecCommand) =>
+  exec ? exec(call) : execInPod(connection, call);

@@ -6,8 +6,8 @@ import { errorMessage, isDiskFull, OrdinalError } from '../base/errors.ts';
 import { systemRandom } from '../base/random.ts';
 import { withTimeout } from '../base/with-timeout.ts';
 import { ExecFailure, StreamFailure } from '../client/exec-stream.ts';
-import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
-import type { OpenCluster } from '../client/open-cluster.ts';
+import { type ExecCommand, type ExecOutcome } from '../client/exec.ts';
+import { execIn, type OpenCluster } from '../client/open-cluster.ts';
 import { OutageRetrier, ServerUnavailableError } from '../client/outage.ts';
 import { BrokenScript, commandWithScriptId, stopScript } from './broken-script.ts';
 import { interruptionsWithoutKubelet } from './leased-job.ts';
@@ -84,9 +84,8 @@ export class HelperShell {
   }
 
   #run(command: readonly string[], streams: Streams): Promise<ExecOutcome> {
-    const { connection, exec = (call) => execInPod(connection, call) } = this.#cluster;
     const target = { namespace: namespaceOf(this.#pod), pod: nameOf(this.#pod) };
-    return exec({ ...streams, ...target, container: HELPER_CONTAINER, command });
+    return execIn(this.#cluster, { ...streams, ...target, container: HELPER_CONTAINER, command });
   }
 
   #failure(cause: unknown): OrdinalError {

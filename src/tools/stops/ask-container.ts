@@ -2,8 +2,7 @@
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { withTimeout } from '../../core/base/with-timeout.ts';
-import { execInPod } from '../../core/client/exec.ts';
-import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { execIn, type OpenCluster } from '../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 
 /** An image takes a few seconds, but a container with host programs has the machine's files. */
@@ -17,11 +16,11 @@ const END = 'end-of-search';
  * only if the operation is aborted.
  */
 export async function askContainer(
-  { connection, exec = (call) => execInPod(connection, call) }: OpenCluster,
+  cluster: OpenCluster,
   { pod, container, script }: { pod: Pod; container: Container; script: string },
   { signal }: Pick<OperationContext, 'signal'>,
 ): Promise<string[] | undefined> {
-  const outcome = await exec({
+  const outcome = await execIn(cluster, {
     namespace: namespaceOf(pod),
     pod: nameOf(pod),
     container: container.name,

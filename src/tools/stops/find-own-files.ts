@@ -1,21 +1,13 @@
 // Looks on a pod's PVCs for the files of its databases, which overrule what its manifests suggest.
-import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
-import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
+import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
+import { nameOf } from '../../core/api/meta/object.ts';
 import { isBlock } from '../../core/api/storage/volume-disk.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import {
-  mountAll,
-  outputOf,
-  withHelper,
-  type HelperPodRequirements,
-  type Shell,
-} from '../../core/volume-copy/helper-job.ts';
+import { outputOf, withHelper, type Shell } from '../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
-import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
-import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../core/volume-copy/second-mount.ts';
 import { fileNamesOf, type DataOutside } from '../catalog/plan/data/data-outside.ts';
 import { mountedClaimsOf } from '../catalog/plan/data/workload.ts';
@@ -23,15 +15,9 @@ import { findInVolumes } from './find-any-file.ts';
 import { usesFilesOnPvc } from './look-in-container.ts';
 import type { LookResult, PodWithDataOutside } from './plan/finding-states.ts';
 import { containerStatusOf } from './plan/lost-data.ts';
+import { readerBeside, type PodVolumes } from './reader-beside.ts';
 
-interface PodSearch {
-  readonly pod: Pod;
-  readonly member: MemberBlueprint;
-  readonly claims: readonly PersistentVolumeClaim[];
-  readonly helper?: HelperPodRequirements;
-}
-
-export interface FileSearch extends PodSearch, Pick<PodWithDataOutside, 'outside'> {}
+export interface FileSearch extends PodVolumes, Pick<PodWithDataOutside, 'outside'> {}
 
 /** Deep enough for `18/docker/global/pg_control` below a `subPath`. */
 const DEPTH_MAX = 7;
@@ -53,10 +39,10 @@ export async function hasOwnFilesOnPvc(
  */
 export async function lookForOwnFiles(
   cluster: OpenCluster,
-  search: PodSearch & { readonly findings: readonly DataOutside[] },
+  search: PodVolumes & { readonly findings: readonly DataOutside[] },
   work: OperationContext,
 ): Promise<Map<DataOutside, LookResult>> {
-  const { pod, member, claims, helper, findings } = search;
+  const { pod, claims, findings } = search;
   const results = new Map<DataOutside, LookResult>();
   const targets: Target[] = [];
   for (const outside of findings) {
@@ -66,17 +52,7 @@ export async function lookForOwnFiles(
   }
   const mounted = claims.filter((claim) => targets.some(({ own }) => own.includes(claim)));
   if (mounted.length === 0) return results;
-  const request = {
-    ...helper,
-    namespace: namespaceOf(pod),
-    member,
-    placement: 'beside-member' as const,
-    volumes: mountAll(
-      mounted.map((claim) => ({ claim: nameOf(claim), isRaw: false })),
-      { readOnly: true },
-    ),
-    findUser: () => runningUserOf(cluster, member),
-  };
+  const request = readerBeside(cluster, { ...search, claims: mounted });
   const look = async (shell: Shell) => {
     for (const target of targets) {
       const { result, hasOlder } = await lookForNewFiles(shell, target, mounted);
@@ -106,7 +82,7 @@ interface Target {
 }
 
 /** Returns the result instead if it needs no helper pod, or if none can find it. */
-function targetOf(outside: DataOutside, { pod, claims }: PodSearch): Target | LookResult {
+function targetOf(outside: DataOutside, { pod, claims }: PodVolumes): Target | LookResult {
   const { server } = outside;
   const mounted = mountedClaimsOf(server);
   if (mounted.length === 0) return 'absent';

@@ -161,6 +161,12 @@ export class Command {
     // The file system of this machine is not that of a member's container.
     if (original.includes('end-of-search'))
       return { exitCode: 0, stdout: Buffer.from(site.search(original)), stderr: Buffer.alloc(0) };
+    if (call.command[0] === 'sync')
+      return {
+        exitCode: site.sync(call.command),
+        stdout: Buffer.alloc(0),
+        stderr: Buffer.alloc(0),
+      };
     // No server runs in a simulated pod.
     if (original.includes(STILL_RECOVERING))
       return { exitCode: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };

@@ -61,6 +61,8 @@ export class Site {
   onVolume: (name: string) => void = () => {};
   /** What a search in a member's container prints. By default, its image has no shell. */
   search: (script: string) => string = () => '';
+  /** The exit code of `sync` in a member's container. */
+  sync: (command: readonly string[]) => number = () => 0;
   /** By `namespace/name` of the pod. */
   readonly logs = new Map<string, string>();
   readonly client: Client;

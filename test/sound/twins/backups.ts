@@ -1,4 +1,5 @@
 // Unsound applications whose data a backup would lack, or a stop would lose.
+import { manifestsOf } from '../sound-sets.ts';
 import { dataAt, edited, PASSES, shell, type Twin } from './twin.ts';
 
 const LOSES = /loses its data/;
@@ -52,6 +53,11 @@ export const BACKUP_TWINS: Readonly<Record<string, Twin>> = {
       server: { volumeMounts: [{ name: 'dumps', mountPath: '/var/lib/postgresql/data' }] },
     }),
     refusals: { snapshot: /^partial: PostgreSQL keeps its files on the nfs volume/ },
+  },
+  'separate snapshots of the data and the log of PostgreSQL': {
+    manifests: manifestsOf('pg-wal-in-group'),
+    lacksGroupSnapshots: true,
+    refusals: { snapshot: /^partial: .*log on different PVCs/, 'without-snapshots': PASSES },
   },
   'a ZooKeeper whose transaction log is in /datalog': {
     manifests: edited('zookeeper-own-config', { server: dataAt('/data') }),

@@ -36,6 +36,7 @@ import { copyWhileInUse } from './stopped/copy-directly.ts';
 import { claimsWithDowntime, type DowntimeOptions } from './stopped/copy-or-stop.ts';
 import { claimsOfSameApplications } from './stopped/plan-copies.ts';
 import { CannotRestart, REPAIR_MEMBER_ADVICE } from './stopped/stop-errors.ts';
+import { stopSplitDatabases } from './stopped/stop-split-databases.ts';
 import { discardVolumes } from './writing/write-volumes.ts';
 
 /** Failures of one volume. Any other failure, such as a full target, ends the backup. */
@@ -232,7 +233,11 @@ async function backUpNamespace(
   const stopped = await claimsWithDowntime(namespace, lacksSnapshots);
   if (stopped.length > 0)
     await backUpWithoutSnapshots(cluster, { ...namespace, claims: stopped }, work);
-  for (const claim of claims.filter((pvc) => !stopped.includes(pvc))) {
+  const rest = claims.filter((claim) => !stopped.includes(claim));
+  const running = namespace.allowDowntime
+    ? await stopSplitDatabases(cluster, { ...namespace, claims: rest }, work)
+    : rest;
+  for (const claim of running) {
     const found = await classes.ofClaim(claim);
     const isDoubtful = typeof found === 'string' || found.isGuess === true;
     if (isDoubtful && !isOfRunningMember(claim, objects)) direct.push(claim);
@@ -241,9 +246,11 @@ async function backUpNamespace(
   }
   const cleanup =
     fromSnapshots.length > 0
-      ? await backUpFromSnapshots(cluster, { ...namespace, claims: fromSnapshots }, work).catch(
-          (error: unknown) => onFailure(fromSnapshots, error),
-        )
+      ? await backUpFromSnapshots(
+          cluster,
+          { ...namespace, claims: fromSnapshots, direct },
+          work,
+        ).catch((error: unknown) => onFailure(fromSnapshots, error))
       : undefined;
   // If direct copies follow, wait for the cleanup: a quota may not allow the next helper pod until
   // the last one is gone.

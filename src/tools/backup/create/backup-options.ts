@@ -16,7 +16,7 @@ export interface BackupOptions
   readonly excludeNamespace?: readonly string[] | undefined;
   /** Stop one member at a time to copy its volumes, instead of taking snapshots. */
   readonly withoutSnapshots?: boolean | undefined;
-  /** Stop members only where a volume cannot have snapshots. */
+  /** Stop members only where a volume cannot have snapshots, or they would not be consistent. */
   readonly allowDowntime?: boolean | undefined;
   /**
    * Environment variables, as in `process.env`. They provide the S3 endpoint and credentials, and

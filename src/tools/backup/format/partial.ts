@@ -57,11 +57,15 @@ export const missingData = {
   }),
   /**
    * Files changed while restic copied them under a running pod. The copy is stored. tar instead
-   * fails if a file changes while it is being read, and otherwise only gets a warning.
+   * fails if a file changes while it is being read, and otherwise only gets a warning. It is also
+   * stored if the data and the log of a database have separate snapshots.
    */
   consistency: (claim: string, reason: string) =>
     entry(`a consistent copy of PVC ${claim}`, reason),
-  /** A Redis has keys only in its memory, and was not made to save them. The volume is stored. */
+  /**
+   * A Redis has keys only in its memory, and was not made to save them, or what a hook or a save
+   * has written could not be flushed before the snapshot. The volume is stored.
+   */
   writes: (claim: string, reason: string) => entry(`the latest writes of PVC ${claim}`, reason),
   /** restic could not read all files. The others are stored. */
   someFiles: (claim: string, reason: string) => entry(`some files of PVC ${claim}`, reason),

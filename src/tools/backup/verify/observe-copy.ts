@@ -13,8 +13,7 @@ import { events, services } from '../../../core/api/resources.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { execInPod, type ExecCommand } from '../../../core/client/exec.ts';
-import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { execIn, type OpenCluster } from '../../../core/client/open-cluster.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
 import { listPods } from '../objects/list-pods.ts';
@@ -129,7 +128,6 @@ async function runIn(
   { pod, container, command, onOutput }: CommandInPod,
   work: OperationContext,
 ) {
-  const exec = cluster.exec ?? ((call: ExecCommand) => execInPod(cluster.connection, call));
   const target = { namespace: namespaceOf(pod), pod: nameOf(pod), container };
   const deadline = AbortSignal.timeout(timeoutOf(work));
   const signal = AbortSignal.any([work.signal, deadline]);
@@ -141,7 +139,7 @@ async function runIn(
   const onStdout = (piece: Buffer) => Promise.resolve(keep(piece));
   try {
     const call = { ...target, command: ['sh', '-c', command], onStdout, signal };
-    const { exitCode, stderr } = await exec(call);
+    const { exitCode, stderr } = await execIn(cluster, call);
     keep(stderr);
     return { exitCode, failure: exitCode === 0 ? undefined : `exit code ${exitCode}`, output };
   } catch (error) {

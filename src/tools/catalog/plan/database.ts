@@ -196,6 +196,11 @@ export interface FurtherFiles {
   readonly setting: RegExp;
   /** Shell patterns for their names. */
   readonly names?: readonly string[];
+  /**
+   * Patterns for the entries of the data directory at which a link or a mount separates them from
+   * other data.
+   */
+  readonly separatedAt?: readonly string[];
   /** Their directory in the file that the official entrypoint writes, unless that file exists. */
   readonly generated?: { readonly directory: string; readonly file: string };
 }

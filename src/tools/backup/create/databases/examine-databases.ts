@@ -16,6 +16,7 @@ import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
 import { lookForOwnFiles } from '../../../stops/find-own-files.ts';
 import { actionsOn, type PodWithDataOutside } from '../../../stops/plan/finding-states.ts';
 import { readDataOutside } from '../../../stops/read-databases.ts';
+import type { PodVolumes } from '../../../stops/reader-beside.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
 import { byNamespace, claimUsers, podsUsing, type ClaimUser } from '../../objects/claim-users.ts';
@@ -32,6 +33,7 @@ import {
 import { absenceText, absentByFinding, absentByMeasure } from './missing-databases.ts';
 import { hasAppendOnlyFile } from './redis/find-append-only-file.ts';
 import { redisContainersOf, UnsavedKeys } from './redis/unsaved-keys.ts';
+import { findSplitDatabase, type SplitDatabase } from './split-databases.ts';
 import { lookInDirectory, unstoredDatabases } from './unstored-databases.ts';
 
 export interface ExaminedDatabases {
@@ -47,6 +49,8 @@ export interface ExaminedDatabases {
    */
   saveKeys(users: readonly ClaimUser[], copy?: { readonly stopsPods: boolean }): Promise<boolean>;
   readonly keys: Pick<UnsavedKeys, 'forgetsKeys' | 'mayMissSignal' | 'needsFlush' | 'shutDownLate'>;
+  /** Defined if separate snapshots would tear a database of the pod apart, and no hook runs. */
+  splitIn(volumes: PodVolumes): Promise<SplitDatabase | undefined>;
   /** Call it whenever PVCs are read. */
   onCopy(user: ClaimUser, method: CopyMethod): void;
   /** Warns of empty volumes. Returns an item for each database, or part of one, that is missing. */
@@ -108,6 +112,10 @@ export async function examineDatabases(
         if (!(await keys.save(running))) isSaved = false;
       }
       return isSaved;
+    },
+    async splitIn(volumes) {
+      if (hookOf(volumes.pod, 'before', subject.hooks)) return undefined;
+      return await findSplitDatabase(cluster, { ...volumes, helper: subject.helper, known }, work);
     },
     onCopy(user, method) {
       const { pod } = user.member;

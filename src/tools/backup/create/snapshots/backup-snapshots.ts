@@ -1,11 +1,7 @@
 // Backs up the PVCs of one namespace from snapshots, while their pods keep running.
-import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import {
-  controllerOf,
-  keyOf,
-  namespaceOf,
-  type KubernetesObject,
-} from '../../../../core/api/meta/object.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { keyOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { allOrFirstError } from '../../../../core/base/all-or-first-error.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { planHelper, withHelper } from '../../../../core/volume-copy/helper-job.ts';
 import {
@@ -15,29 +11,42 @@ import {
 } from '../../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
+import type { PodVolumes } from '../../../stops/reader-beside.ts';
+import type { LeftOutItem } from '../../format/backup-format.ts';
+import { missingData } from '../../format/partial.ts';
 import { claimUsers, type ClaimUser } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import type { ExaminedDatabases } from '../databases/examine-databases.ts';
 import { withHooks } from '../hooks/backup-hooks.ts';
-import type { BackupHooks } from '../hooks/plan-hooks.ts';
+import { hookOf, type BackupHooks } from '../hooks/plan-hooks.ts';
 import type { Outages } from '../stopped/member-down.ts';
 import { checkExclusions } from '../writing/excluded-data.ts';
 import type { BackupOutput } from '../writing/part-writer.ts';
 import { claimGroups } from './claim-groups.ts';
+import { VolumeFlusher } from './flush-volumes.ts';
 import { omissionCutoff } from './omitted-files.ts';
+import { findTornClaims, warnOfMoments } from './one-moment.ts';
+import { claimsToFlush } from './plan-flush.ts';
 import {
   deleteRetainedCopies,
   stopRetainingVolumes,
   volumeNamesOf,
   type TemporaryObjectNames,
 } from './retained-copies.ts';
+import { runningPodsOn } from './running-pods.ts';
 import { mountSnapshots, type SnapshotClaims } from './snapshot-claims.ts';
 import {
   snapshotClaimName,
   snapshotReaderRequest,
   SnapshotReaderPods,
 } from './snapshot-readers.ts';
-import { planSnapshots, takeSnapshots, type ClaimSnapshot, type OnFailure } from './snapshots.ts';
+import {
+  planSnapshots,
+  takeSnapshots,
+  type ClaimSnapshot,
+  type OnFailure,
+  type SnapshotRequest,
+} from './snapshots.ts';
 
 export interface NamespaceBackup {
   /** False for the backup of one set, which is of no use without the set's data. */
@@ -57,6 +66,13 @@ export interface NamespaceBackup {
    * OmittedFileNeeded.
    */
   readonly mayOmit: boolean;
+  /** Snapshots are possible, and are better than a copy of files that are in use. */
+  readonly hasSnapshots?: boolean;
+}
+
+interface SnapshotBackup extends NamespaceBackup {
+  /** The PVCs that are read afterwards, without snapshots and without a stop. */
+  readonly direct: readonly PersistentVolumeClaim[];
 }
 
 /** The deletion of the temporary objects, which has begun. It never fails. */
@@ -70,12 +86,14 @@ export interface Cleanup {
  */
 export async function backUpFromSnapshots(
   cluster: OpenCluster,
-  { claims, objects, output, onFailure, mayOmit, hooks, databases }: NamespaceBackup,
+  backup: SnapshotBackup,
   work: OperationContext,
 ): Promise<Cleanup | undefined> {
+  const { claims, objects, output, onFailure, mayOmit, databases } = backup;
   const { client } = cluster;
   const namespace = namespaceOf(claims[0] ?? {});
-  const users = claimUsers(claims, { objects, pods: await listPods(client, namespace) });
+  const pods = await listPods(client, namespace);
+  const users = claimUsers(claims, { objects, pods });
   const [first] = users.map((user) => snapshotReaderRequest(cluster, user, output.volumes.helper));
   if (!first) return undefined;
   const plan = await planSnapshots(client, claimGroups(claims, objects));
@@ -102,9 +120,7 @@ export async function backUpFromSnapshots(
   };
   const temporary: TemporaryObjectNames = { volumes: [], contents: [] };
   const wanted = { plan, owner: job.owner, omitsUnchangedSince, onFailure, onRequested };
-  const taking = withHooks(cluster, { claims, hooks, work: untilFailure }, (onCut) =>
-    takeSnapshots(client, { ...wanted, onCut }, untilFailure),
-  );
+  const taking = takeFlushed(cluster, { ...backup, pods, trial, request: wanted }, untilFailure);
   const cleanUp = async () => {
     abandoned.abort();
     await Promise.allSettled([trial, taking]);
@@ -112,7 +128,7 @@ export async function backUpFromSnapshots(
     await deleteRetainedCopies(client, { claims, plan, ...temporary }, work);
   };
   try {
-    const [snapshots] = await Promise.all([
+    const [{ snapshots, gaps }] = await Promise.all([
       taking,
       trial?.catch((error: unknown) => onFailure([], error)),
     ]);
@@ -128,7 +144,7 @@ export async function backUpFromSnapshots(
       const readable = isWhole ? user : { ...user, claims: own.map(({ claim }) => claim) };
       databases.onCopy(readable, 'running');
       const common = { readers, job, omitsUnchangedSince, output, temporary, volumes, template };
-      await readSnapshots(cluster, { user: readable, snapshots: own, ...common }, work).catch(
+      await readSnapshots(cluster, { user: readable, snapshots: own, gaps, ...common }, work).catch(
         (error: unknown) => onFailure(readable.claims, error),
       );
     }
@@ -139,6 +155,43 @@ export async function backUpFromSnapshots(
   return { done: cleanUp() };
 }
 
+interface SnapshotTaking extends SnapshotBackup {
+  readonly pods: readonly Pod[];
+  /** A quota may allow no other helper pod beside this one. */
+  readonly trial: Promise<void> | undefined;
+  readonly request: SnapshotRequest;
+}
+
+/** Runs the hooks around the snapshots. `gaps` has what the snapshot of a PVC is known to lack. */
+async function takeFlushed(cluster: OpenCluster, taking: SnapshotTaking, work: OperationContext) {
+  const { claims, direct, hooks, databases, output, trial, request } = taking;
+  const flusher = new VolumeFlusher(cluster, work);
+  const prepare = (volumes: PodVolumes) => {
+    const hook = hookOf(volumes.pod, 'before', hooks);
+    const own = claimsToFlush(volumes, { hook, hasSaved: databases.keys.needsFlush(volumes.pod) });
+    const wanted = { ...volumes, claims: own, helper: output.volumes.helper };
+    return flusher.prepare(wanted, Promise.allSettled([trial]));
+  };
+  let snapshots: ClaimSnapshot[];
+  try {
+    await allOrFirstError(runningPodsOn(claims, taking).map(prepare));
+    snapshots = await withHooks(cluster, { claims, hooks, work }, async (onCut) => {
+      await flusher.flush();
+      void flusher.removeHelpers();
+      return await takeSnapshots(cluster.client, { ...request, onCut }, work);
+    });
+  } finally {
+    await flusher.removeHelpers();
+  }
+  const running = runningPodsOn([...claims, ...direct], taking);
+  const gaps = new Map<PersistentVolumeClaim, LeftOutItem>();
+  for (const [claim, reason] of flusher.failures)
+    gaps.set(claim, missingData.writes(keyOf(claim), reason));
+  for (const [claim, reason] of await findTornClaims(running, snapshots, databases))
+    gaps.set(claim, missingData.consistency(keyOf(claim), reason));
+  return { snapshots, gaps };
+}
+
 const contentNameOf = ({ snapshot }: ClaimSnapshot) =>
   snapshot.status?.boundVolumeSnapshotContentName ?? [];
 
@@ -147,6 +200,7 @@ const skip = () => Promise.resolve();
 interface MemberSnapshots extends Pick<SnapshotClaims, 'volumes' | 'template'> {
   readonly user: ClaimUser;
   readonly snapshots: readonly ClaimSnapshot[];
+  readonly gaps: ReadonlyMap<PersistentVolumeClaim, LeftOutItem>;
   readonly readers: SnapshotReaderPods;
   readonly job: LeasedJob;
   readonly omitsUnchangedSince: number | undefined;
@@ -171,31 +225,6 @@ async function readSnapshots(
   const mounted = { claims: user.claims, snapshotMs: job.createdMs, omitsUnchangedSince };
   await output.volumes.write(helper, mounted, work);
   await checkExclusions(helper, { claims: user.claims, output }, work);
-}
-
-/**
- * Warns about each application whose volumes were not snapshotted at the same moment. All sets of
- * one operator's object count as one application.
- */
-function warnOfMoments(
-  users: readonly ClaimUser[],
-  snapshots: readonly ClaimSnapshot[],
-  { warn }: OperationContext,
-): void {
-  const momentOf = new Map(snapshots.map(({ claim, moment }) => [claim, moment]));
-  const moments = new Map<string, Set<string | undefined>>();
-  for (const { set, member, claims } of users) {
-    const owner = set && controllerOf(set);
-    const own = set ? `${set.kind} ${keyOf(set)}` : member.name;
-    const application = owner ? `${owner.kind} ${namespaceOf(set)}/${owner.name}` : own;
-    const seen = moments.get(application) ?? new Set();
-    for (const claim of claims) if (momentOf.has(claim)) seen.add(momentOf.get(claim));
-    moments.set(application, seen);
-  }
-  for (const [application, { size }] of moments) {
-    if (size < 2) continue;
-    warn(
-      `warning: the volumes of ${application} were snapshotted separately, so they are not from one moment; that needs a VolumeGroupSnapshotClass`,
-    );
-  }
+  for (const [claim, gap] of member.gaps)
+    if (user.claims.includes(claim)) output.leftOut.set(keyOf(claim), gap);
 }

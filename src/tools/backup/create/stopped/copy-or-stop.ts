@@ -33,6 +33,7 @@ import {
   copyStopped,
   copyIfUnchanged,
   warnOfWriters,
+  type DirectCopy,
   type LastChecks,
   type StoppingCopy,
 } from './copy-directly.ts';
@@ -175,7 +176,7 @@ export async function copyMember(
   if (verdict === 'refuse') throw new CannotRestart(stranding!);
   if (verdict === 'leave-out')
     throw new MemberLeftOut(`${obstacle()}, and its volumes cannot be copied while it writes`);
-  if (verdict === 'copy-in-use') await copyWhileInUse(cluster, copying, work);
+  if (verdict === 'copy-in-use') await copyWithoutStop(cluster, { ...copying, backup }, work);
   if (verdict === 'stop') await stopAfterLastChecks(cluster, stopping(), work);
 }
 
@@ -206,8 +207,17 @@ export async function copyOtherWorkload(
     },
   });
   if (verdict === 'refuse') throw new CannotRestart(stranding!);
-  if (verdict === 'copy-in-use') await copyWhileInUse(cluster, copying, work);
+  if (verdict === 'copy-in-use') await copyWithoutStop(cluster, { ...copying, backup }, work);
   if (verdict === 'stop') await stopAfterLastChecks(cluster, stopping(), work);
+}
+
+async function copyWithoutStop(
+  cluster: OpenCluster,
+  { backup, ...copying }: DirectCopy & { readonly backup: NamespaceBackup },
+  work: OperationContext,
+): Promise<void> {
+  if (backup.hasSnapshots) throw new MemberLeftOut(`the backup cannot stop ${copying.member.name}`);
+  await copyWhileInUse(cluster, copying, work);
 }
 
 async function losesDatabase(databases: ExaminedDatabases, pods: readonly Pod[]) {

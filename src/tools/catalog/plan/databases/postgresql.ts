@@ -154,6 +154,7 @@ export const POSTGRESQL: Database = {
       {
         content: 'write-ahead log',
         setting: /POSTGRES(?:QL)?_INITDB_(?:WAL|XLOG)_?DIR|waldir|xlogdir/,
+        separatedAt: ['pg_wal', 'pg_xlog', 'pg_tblspc/*'],
       },
     ],
     owner: { user: 999, onAlpine: 70 },
