@@ -64,6 +64,11 @@ export const RESTORE_TWINS: Readonly<Record<string, Twin>> = {
     writesOnlyDump: true,
     refusals: { snapshot: PASSES, 'in-place': /would start empty/ },
   },
+  'a MariaDB that has a higher major version than in its backup': {
+    manifests: edited('mariadb-galera-off', {}),
+    upgradedTo: 'mariadb:12.3',
+    refusals: { snapshot: PASSES, 'in-place': /higher major version/ },
+  },
   'a program that has a higher major version than in its backup': {
     manifests: edited('daily-tag', { server: { image: 'example.com/notes:1.7' } }),
     upgradedTo: 'example.com/notes:2.0',

@@ -85,6 +85,8 @@ export interface VersionRules {
    * preparation (`prepared`), only the `next` one, or `any`. An earlier series never can.
    */
   readonly opens: 'none' | 'prepared' | 'next' | 'any';
+  /** A later version even loads the files of a server that has not shut down, as in a snapshot. */
+  readonly opensAfterCrash?: true;
   /**
    * The release series that an upgrade cannot skip, in order, if they are not simply consecutive
    * numbers. An upgrade to a series beyond this list and beyond `latest` gets a warning, because

@@ -46,6 +46,7 @@ export function newerMajorsOf(
 /** The backup's image of the same program, if the container has a higher major version of it. */
 function earlierMajorOf(container: Container, before: readonly Container[]): string | undefined {
   const database = databaseOf(container);
+  if (database?.versions?.opensAfterCrash) return undefined;
   const alike = before.filter((other) =>
     database ? databaseOf(other) === database : imageNameOf(other) === imageNameOf(container),
   );

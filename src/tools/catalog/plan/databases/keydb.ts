@@ -22,6 +22,7 @@ export const KEYDB: Database = {
     patterns: [/:(?:\w+_)?v?(\d+\.\d+)/],
     digits: 1,
     opens: 'any',
+    opensAfterCrash: true,
     opensFilesOf: { Redis: '6' },
     advice: BACKUP_ADVICE,
   },

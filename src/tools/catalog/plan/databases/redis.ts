@@ -10,6 +10,7 @@ export const REDIS = {
   versions: {
     digits: 1,
     opens: 'any',
+    opensAfterCrash: true,
     formats: ['3.2', '7.0', '7.2', '7.4'],
     latest: '8',
     opensFilesOf: { Valkey: '8', KeyDB: '6' },

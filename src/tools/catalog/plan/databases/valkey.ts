@@ -10,6 +10,7 @@ export const VALKEY: Database = {
   versions: {
     digits: 1,
     opens: 'any',
+    opensAfterCrash: true,
     latest: '9',
     opensFilesOf: { Redis: '7.2', KeyDB: '6' },
     advice: BACKUP_ADVICE,
