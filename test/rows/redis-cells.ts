@@ -73,6 +73,7 @@ export const REDIS_CELLS: Readonly<Record<string, Cell>> = {
   },
   async 'full-volume'(set) {
     const fill = `head -c 8000000 /dev/urandom | redis-cli -e -x set large
+      redis-cli -e save
       free=$(df -k --output=avail /data | tail -n 1)
       fallocate -l $((free - 4000))KiB /data/filler`;
     await set.namespace.shell(MEMBER, `set -e; ${fill}`);
@@ -93,13 +94,16 @@ export const REDIS_CELLS: Readonly<Record<string, Cell>> = {
     const folder = mkdtempSync(join(set.stage.directory, 'backups-'));
     const backup = (...options: string[]) =>
       set.ordinal('backup', folder, set.word, ...options, ...TIMEOUT);
-    const [without, withHook] = [await backup(BY_STOP), await backup('--before', hook)];
-    await set.namespace.shell(MEMBER, "REDISCLI_AUTH=lost redis-cli config set requirepass ''");
+    const [without, withHook] = [await backup(), await backup('--before', hook)];
     expect([without.exitCode, await set.podUid()]).toEqual([PARTIAL_EXIT_CODE, pod]);
     expect(without.text).toContain('--before');
     expectQuietSuccess(withHook);
     expect(await restoredRows(set, { ...withHook, folder, mark }), 'the restored rows').toBe(ROWS);
-    return 'is partial, and restores the rows with the advised hook';
+    // The restart also removes the password.
+    await set.namespace.shell(MEMBER, 'REDISCLI_AUTH=lost redis-cli -e set unsaved 1');
+    expectQuietSuccess(await backup(BY_STOP));
+    expect(await counter(set, 'unsaved'), 'the key that only the stop has saved').toBe(1);
+    return 'is partial, and is complete with the advised hook or a stop';
   },
   async appendonly(set) {
     const earlier = await set.write();

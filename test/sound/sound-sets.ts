@@ -92,6 +92,12 @@ const OWN_ADDRESSES: Expected = {
   text: /^the DNS names in namespace default become/,
   reason: 'Its settings have a full name, which would lead the copy to the original.',
 };
+const UNSAVED: Expected = {
+  columns: ['snapshot'],
+  text: /if the backup stops its pod, as with --without-snapshots/,
+  reason: 'While the server runs, nothing can make it write its newest keys.',
+};
+const SAVES_ON_STOP: Row = { writesOnlyDump: true, refusals: [UNSAVED], warnings: [UNSAVED] };
 const guessed = (reason: string): Expected => ({
   columns: ['lint', 'scale', 'restart', 'delete-pod', 'in-place', 'refresh'],
   text: /^[^.]*probably/,
@@ -195,7 +201,20 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
     ],
   },
   'redis-fixed-primary': { warnings: [ADDRESS, OWN_ADDRESSES] },
+  'redis-hashed': SAVES_ON_STOP,
+  'redis-no-bgsave': SAVES_ON_STOP,
+  'redis-no-shell': { writesOnlyDump: true },
   'redis-own-image': { empty: /./ },
   'redis-rdb': { empty: /./ },
+  'redis-upgraded': {
+    upgradedTo: 'redis:8',
+    warnings: [
+      {
+        columns: ['in-place'],
+        text: /has redis:8, but had redis:7/,
+        reason: 'Any other image may have damaged the data.',
+      },
+    ],
+  },
   symlink: { warnings: [guessed('Only a look at the PVC shows where the link leads.')] },
 };

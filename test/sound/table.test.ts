@@ -49,6 +49,7 @@ describe.skipIf(!hasGnuTar)('a script', () => {
     for (const column of columns) {
       const { refusal = 'passes', warnings } = outcomes.get(column)!;
       expect(refusal, column).toMatch(twin.refusals[column]!);
+      if (twin.warning) expect(warnings.join('\n'), column).toMatch(twin.warning);
       expect([refusal, ...warnings].join('\n'), column).not.toContain('hidden');
     }
   });

@@ -9,21 +9,15 @@ import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { configMaps, nodes, replicaSets, secrets, statefulSets } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { acceptsDataOutside, dataOutsidePvc } from '../catalog/plan/data/data-outside.ts';
-import { serversIn } from '../catalog/plan/data/servers.ts';
+import { serversIn, serversOfPod } from '../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
 import type { PodWithDataOutside } from './plan/finding-states.ts';
 
 /** A ReplicaSet has the annotations of its Deployment. */
 const OWNERS: readonly ResourceDefinition[] = [statefulSets, ordinalSets, replicaSets];
 
-/**
- * Returns an entry for each such server. The pods' own specs count, because a template may already
- * have been corrected.
- */
-export async function readDataOutside(
-  client: Client,
-  pods: readonly Pod[],
-): Promise<PodWithDataOutside[]> {
+/** Reads each object once, and collects them in `objects`. */
+function readerOf(client: Client) {
   const objects = new Map<string, KubernetesObject>();
   const asked = new Set<string>();
   const read = async (resource: ResourceDefinition, namespace: string, name = '') => {
@@ -35,20 +29,39 @@ export async function readDataOutside(
     if (object) objects.set(key, object);
     return object;
   };
+  const readSettings = async (pod: Pod) => {
+    const containers = serversOfPod(pod.spec ?? {}).map(({ container }) => container);
+    const mounted = containers.flatMap(({ volumeMounts = [] }) =>
+      volumeMounts.map(({ name }) => name),
+    );
+    const volumes = pod.spec?.volumes?.filter(({ name }) => mounted.includes(name));
+    const used = podReferences({ ...pod, spec: { containers, volumes } });
+    for (const name of used.configMaps) await read(configMaps, namespaceOf(pod), name);
+    for (const name of used.secrets) await read(secrets, namespaceOf(pod), name);
+    return objects;
+  };
+  return { objects, read, readSettings };
+}
+
+/** The ConfigMaps and Secrets that the pod's database servers use. */
+export const readServerSettings = (client: Client, pod: Pod) => readerOf(client).readSettings(pod);
+
+/**
+ * Returns an entry for each such server. The pods' own specs count, because a template may already
+ * have been corrected.
+ */
+export async function readDataOutside(
+  client: Client,
+  pods: readonly Pod[],
+): Promise<PodWithDataOutside[]> {
+  const { objects, read, readSettings } = readerOf(client);
   const found: PodWithDataOutside[] = [];
   for (const pod of pods) {
     const workload = podWorkloadOf(pod);
     const servers = workload.disks.length > 0 ? serversIn(workload, { objects }) : [];
     if (servers.length === 0) continue;
     const namespace = namespaceOf(pod);
-    const containers = servers.map(({ container }) => container);
-    const mounted = containers.flatMap(({ volumeMounts = [] }) =>
-      volumeMounts.map(({ name }) => name),
-    );
-    const volumes = pod.spec?.volumes?.filter(({ name }) => mounted.includes(name));
-    const used = podReferences({ ...pod, spec: { containers, volumes } });
-    for (const name of used.configMaps) await read(configMaps, namespace, name);
-    for (const name of used.secrets) await read(secrets, namespace, name);
+    await readSettings(pod);
     for (const server of servers.filter((candidate) => dataOutsidePvc(candidate))) {
       const node: Node | undefined = await read(nodes, '', pod.spec?.nodeName);
       const outside = dataOutsidePvc(server, node?.status?.nodeInfo?.containerRuntimeVersion)!;

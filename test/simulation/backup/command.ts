@@ -17,7 +17,6 @@ import type { ExecCommand, ExecOutcome } from '../../../src/core/client/exec.ts'
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { stopScript } from '../../../src/core/volume-copy/broken-script.ts';
-import { PART } from '../../../src/tools/backup/create/databases/redis/redis-container.ts';
 import { STILL_RECOVERING } from '../../../src/tools/backup/verify/plan/recovery-wait.ts';
 import { Network, type Outage, isMoment, type Moment } from './network.ts';
 import { pretendRedis } from './pretend-redis.ts';
@@ -170,11 +169,10 @@ export class Command {
     // No server runs in a simulated pod.
     if (original.includes(STILL_RECOVERING))
       return { exitCode: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };
-    if (original.includes(PART)) {
-      const container = spec!.containers.find(({ name }) => name === call.container)!;
-      const stdout = Buffer.from(pretendRedis(container, original, call.stdin));
-      return { exitCode: 0, stdout, stderr: Buffer.alloc(0) };
-    }
+    const container = spec!.containers.find(({ name }) => name === call.container);
+    const ofRedis = container && pretendRedis(container, call);
+    if (ofRedis !== undefined)
+      return { exitCode: 0, stdout: Buffer.from(ofRedis), stderr: Buffer.alloc(0) };
     if (original.includes('/proc/')) return await time.hold(this.#stop(original));
     let script = original;
     for (const { name, mountPath } of spec?.containers[0]?.volumeMounts ?? []) {

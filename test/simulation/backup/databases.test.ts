@@ -280,7 +280,7 @@ describe.skipIf(!hasGnuTar)('a backup of Redis', () => {
       expect(await uidOfPod(app)).toBe(uid);
     }));
 
-  test.for(['full', 'locked'])('is partial, and does not stop a server that is %s', (value) =>
+  test.for(['full', 'locked,not-first'])('is partial, and does not stop a server: %s', (value) =>
     play(async (app) => {
       await app.start(
         running('redis:7', { command: ['/start.sh'], env: [{ name: 'PRETEND', value }] }),
@@ -290,9 +290,41 @@ describe.skipIf(!hasGnuTar)('a backup of Redis', () => {
       expect(await lacking(app, STOPPING)).toEqual(['the latest writes of PVC default/data-db-0']);
       expect(await uidOfPod(app)).toBe(uid);
       await app.write('keys', 'appendonly.aof');
-      expect(await lacking(app, STOPPING)).toHaveLength(value === 'locked' ? 0 : 1);
+      expect(await lacking(app, STOPPING)).toHaveLength(value === 'full' ? 1 : 0);
     }),
   );
+
+  const pretending = (value: string) => ({ env: [{ name: 'PRETEND', value }] });
+
+  test.for([
+    ['has an unknown password', pretending('locked')],
+    ['also has no shell', pretending('locked,no-shell')],
+    ['refuses BGSAVE', { args: ['--rename-command', 'BGSAVE', ''] }],
+  ] as const)('is complete only if it stops a server that %s', ([, container]) =>
+    play(async (app) => {
+      await app.start(running('redis:7', container));
+      await app.write('keys', 'dump.rdb');
+      const uid = await uidOfPod(app);
+      expect(await lacking(app, {})).toEqual(['the latest writes of PVC default/data-db-0']);
+      expect(await lacking(app, STOPPING)).toEqual([]);
+      expect(await uidOfPod(app)).not.toBe(uid);
+    }),
+  );
+
+  test('is partial if a server that saves only when it stops is killed', () =>
+    play(async (app) => {
+      await app.start(running('redis:7', pretending('locked')));
+      await app.write('keys', 'dump.rdb');
+      const interfere = async (step: string) => {
+        if (!/^before POST .*db-0\/eviction/.test(step)) return;
+        const [shown] = ((await app.site.get(POD)) as Pod).status?.containerStatuses ?? [];
+        const state = { running: null, terminated: { exitCode: 137, reason: 'Error' } };
+        const containerStatuses = shown ? [{ ...shown, state }] : [];
+        await app.site.patch(POD, { status: { containerStatuses } }, '/status');
+      };
+      const { leftOut } = await resultOf(app, STOPPING, { interfere });
+      expect(leftOut).toMatchObject([{ reason: expect.stringContaining('exited with code 137') }]);
+    }));
 });
 
 test.skipIf(!hasGnuTar).for<[string, boolean]>([

@@ -6,8 +6,11 @@ const LOSES = /loses its data/;
 const STOPS = { apply: LOSES, scale: LOSES, restart: LOSES, 'delete-pod': LOSES, move: LOSES };
 const PARTIAL = /^partial: the database is not in the backup/;
 
+const NEVER_SAVES = /^(?!.*stopping pod).*no save points, so the backup lacks the keys/s;
+
 const unsaved = (fault: string, reason: RegExp): Twin => ({
   manifests: edited('redis-rdb', { server: { env: [{ name: 'PRETEND', value: fault }] } }),
+  writesOnlyDump: true,
   refusals: { snapshot: reason, 'without-snapshots': reason },
 });
 
@@ -46,7 +49,38 @@ export const BACKUP_TWINS: Readonly<Record<string, Twin>> = {
     empty: /./,
     refusals: { snapshot: PASSES, verify: /has started with an empty database/ },
   },
-  'a Redis whose password is unknown': unsaved('locked', /could not be asked to save/),
+  'a Redis behind a shell, whose password is unknown': unsaved(
+    'locked,not-first',
+    /could not be asked to save/,
+  ),
+  'a Redis whose password is unknown, on a full volume': unsaved('locked,full', /Expand the PVC/),
+  'a Redis whose password is unknown, and whose dump is beside its PVC': {
+    manifests: edited('redis-hashed', { server: { args: ['--dir', '/tmp'] } }),
+    writesOnlyDump: true,
+    refusals: { 'without-snapshots': /^partial: (?!.*--without-snapshots)/ },
+  },
+  'a Redis that refuses BGSAVE, and whose manifest turns saving off': {
+    manifests: edited('redis-no-bgsave', {
+      server: {
+        args: ['--rename-command', 'BGSAVE', '', '--save', ''],
+        env: [{ name: 'PRETEND', value: 'has-keys' }],
+      },
+    }),
+    writesOnlyDump: true,
+    refusals: { 'without-snapshots': PASSES },
+    warning: NEVER_SAVES,
+  },
+  'a Redis without a shell, whose password is unknown, and whose saving is turned off': {
+    manifests: edited('redis-no-shell', {
+      server: {
+        args: ['--save', '', '--appendonly', 'no'],
+        env: [{ name: 'PRETEND', value: 'no-shell,locked' }],
+      },
+    }),
+    writesOnlyDump: true,
+    refusals: { 'without-snapshots': PASSES },
+    warning: NEVER_SAVES,
+  },
   'a Redis on a nearly full volume': unsaved('full', /has not saved.*Expand the PVC/),
   'a PostgreSQL on the NFS share for its dumps': {
     manifests: edited('pg-nfs-dumps', {

@@ -10,6 +10,8 @@ import { manifestsOf } from '../sound-sets.ts';
 export interface Twin extends Application {
   /** The columns that run, each with its refusal. */
   readonly refusals: Partial<Record<ColumnName, RegExp>>;
+  /** Matches all warnings of each of those columns together. */
+  readonly warning?: RegExp;
 }
 
 interface Edit {

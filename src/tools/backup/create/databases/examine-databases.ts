@@ -45,10 +45,10 @@ export interface ExaminedDatabases {
   mayWriteOnStop(user: ClaimUser, pod: Pod): Promise<boolean>;
   /**
    * Has each Redis on these PVCs of one namespace save. Call it before the hooks. Returns false if
-   * one still has keys only in memory, so that it must not be stopped.
+   * one has keys only in memory that a stop would lose.
    */
   saveKeys(users: readonly ClaimUser[], copy?: { readonly stopsPods: boolean }): Promise<boolean>;
-  readonly keys: Pick<UnsavedKeys, 'forgetsKeys' | 'mayMissSignal' | 'needsFlush' | 'shutDownLate'>;
+  readonly keys: Omit<UnsavedKeys, 'save' | 'missing' | 'explainsEmptiness'>;
   /** Defined if separate snapshots would tear a database of the pod apart, and no hook runs. */
   splitIn(volumes: PodVolumes): Promise<SplitDatabase | undefined>;
   /** Call it whenever PVCs are read. */

@@ -118,7 +118,8 @@ async function stopAndCopy(
       copying.onStop();
       void databases.keys.shutDownLate(stoppable.pods, stopped.signal);
     };
-    await stoppable.stop(onStop).finally(() => stopped.abort());
+    const evict = () => stoppable.stop(onStop).finally(() => stopped.abort());
+    await databases.keys.saveByStop(stoppable.pods, evict);
     return !(await warnOfWriters(cluster, copying, work));
   };
   const stopAndWrite = async (helper: Shell) => {

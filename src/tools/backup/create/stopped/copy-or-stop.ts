@@ -234,6 +234,11 @@ const questionsAboutKeys = (
   work: OperationContext,
 ) => ({
   savesKeys: () => saveKeys(stopping()),
+  async needsStopToSave() {
+    const copying = stopping();
+    await copying.databases.saveKeys([copying]);
+    return copying.databases.keys.needsStop(copying.stoppable.pods);
+  },
   forgetsKeys: () => stopping().databases.keys.forgetsKeys(stopping().stoppable.pods),
   staysUnchangedAfterSave: () => copyIfUnchanged(cluster, stopping(), work),
 });

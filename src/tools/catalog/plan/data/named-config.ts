@@ -56,7 +56,7 @@ const wordsOf = (text: string) =>
   (text.match(/[\w./*-]+/g) ?? []).filter((word) => /[./]/.test(word));
 
 /** `word` is a path, a path with one `*`, or a name relative to an unknown directory. */
-function isNamedBy(word: string, path: string): boolean {
+export function isNamedBy(word: string, path: string): boolean {
   const [start = '', end] = word.split('*');
   if (end !== undefined)
     return start.startsWith('/') && path.startsWith(start) && path.endsWith(end);

@@ -33,9 +33,20 @@ export interface ServerFacts extends DiskLook {
 
 /** For the header of a dump, and for the file system's own blocks. */
 const MARGIN_BYTES = 2 ** 16;
+/** What a change is assumed to add to the dump. */
+const CHANGE_BYTES = 2 ** 10;
+
+export const FAILED: SaveOutcome = {
+  is: 'unsaved',
+  cause: 'its save has failed',
+  remedy: 'It may refuse writes until a save succeeds, so see its log for the cause',
+};
+
+export const hasFailedToSave = (info: ServerFacts['info']) =>
+  info.get('rdb_last_bgsave_status') !== 'ok';
 
 export function decideSave(facts: ServerFacts): SaveOutcome | 'save' {
-  const { info, hasAppendOnlyFile, hasSavePoints, place, freeBytes } = facts;
+  const { info, hasAppendOnlyFile, hasSavePoints, place } = facts;
   const hasKeys = [...info.keys()].some((name) => /^db\d+$/.test(name));
   if (place === 'excluded') return { is: 'skipped' };
   const isCache = !hasAppendOnlyFile && hasSavePoints === false;
@@ -46,23 +57,35 @@ export function decideSave(facts: ServerFacts): SaveOutcome | 'save' {
   if (info.get('rdb_changes_since_last_save') === '0' && !(hasKeys && facts.lacksDump))
     return { is: 'stored' };
   if (hasSavePoints === undefined) {
+    if (hasFailedToSave(info)) return FAILED;
     const cause = 'it refuses `CONFIG GET save`, and its settings do not show its save points';
     return { is: 'unasked', cause, remedy: 'Set `save` in its configuration file' };
   }
   // After a failed save, Redis refuses all writes.
-  if (!facts.isWritable) {
+  const obstacle = obstacleOnDisk(facts, info);
+  return obstacle ? { is: 'unsaved', ...obstacle } : 'save';
+}
+
+/** Why a save would fail. `info` is absent for a server that cannot be asked. */
+export function obstacleOnDisk(disk: DiskLook, info?: ServerFacts['info']): Obstacle | undefined {
+  const { isWritable, freeBytes = Infinity, lastDumpBytes } = disk;
+  if (!isWritable) {
     const cause = 'it may not write to its directory';
-    return { is: 'unsaved', cause, remedy: "Let the server's user write to the PVC" };
+    return { cause, remedy: "Let the server's user write to the PVC" };
   }
-  // A dump has the same values as the memory, with less around them.
-  const dumpBytes = Number(info.get('used_memory')) - Number(info.get('used_memory_startup') ?? 0);
-  if (freeBytes === undefined) {
-    const cause = '`df` does not show whether its dump fits on the volume';
-    return { is: 'unsaved', cause, remedy: 'Use an image with `df`, or set `appendonly yes`' };
-  }
-  if (freeBytes >= dumpBytes + MARGIN_BYTES) return 'save';
-  const cause = `its dump may need ${formatBytes(dumpBytes + MARGIN_BYTES)}, and the volume has only ${formatBytes(freeBytes)} free`;
-  return { is: 'unsaved', cause, remedy: 'Expand the PVC, or free space on it' };
+  const bytes = MARGIN_BYTES + (info ? dumpBytesOf(info, lastDumpBytes) : (lastDumpBytes ?? 0));
+  if (freeBytes >= bytes) return undefined;
+  const cause = `its dump may need ${formatBytes(bytes)}, and the volume has only ${formatBytes(freeBytes)} free`;
+  return { cause, remedy: 'Expand the PVC, or free space on it' };
+}
+
+/** A dump has the same values as the memory, but is often several times smaller. */
+function dumpBytesOf(info: ServerFacts['info'], lastDumpBytes = Infinity): number {
+  const field = (name: string) => Number(info.get(name) ?? 0);
+  return Math.min(
+    field('used_memory') - field('used_memory_startup'),
+    2 * lastDumpBytes + CHANGE_BYTES * field('rdb_changes_since_last_save'),
+  );
 }
 
 /** Redis flushes the rename of a dump from 7.0.3, and KeyDB never. Valkey reports Redis 7.2. */

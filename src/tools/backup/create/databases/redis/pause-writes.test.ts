@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { pausePrimary } from './pause-writes.ts';
 
 /** A server at offset 9, whose replica reports these offsets one after another. */
-async function pause(role: string, offsets: number[]) {
+async function pause(role: string, offsets: number[], reply = '"OK"') {
   const sent: string[] = [];
   const answerWith = (offset: number) => ({
     info: new Map(
@@ -13,26 +13,35 @@ async function pause(role: string, offsets: number[]) {
       }),
     ),
     config: new Map<string, string>(),
-    hasStartedSave: false,
+    replies: reply,
   });
   const send = async (commands: readonly string[]) => {
     sent.push(...commands);
     return offsets.length > 0 ? answerWith(offsets.shift()!) : undefined;
   };
-  const isSafe = await pausePrimary(
+  const cause = await pausePrimary(
     { first: answerWith(0), send },
     60_000,
     new AbortController().signal,
   );
-  return { isSafe, sent, unread: offsets };
+  return { cause, sent, unread: offsets };
 }
 
 test('a primary takes no more writes, and is given time until its replicas have all', async () => {
   const sent = ['CLIENT PAUSE 60000 WRITE'];
-  expect(await pause('master', [5, 9, 9])).toEqual({ isSafe: true, sent, unread: [9] });
-  expect(await pause('master', [5])).toEqual({ isSafe: false, sent, unread: [] });
+  expect(await pause('master', [5, 9, 9])).toEqual({ cause: undefined, sent, unread: [9] });
+  expect(await pause('master', [5])).toEqual({
+    cause: 'its Redis could not be asked',
+    sent,
+    unread: [],
+  });
 });
 
 test('a replica is not paused', async () => {
-  expect(await pause('slave', [])).toEqual({ isSafe: true, sent: [], unread: [] });
+  expect(await pause('slave', [])).toEqual({ cause: undefined, sent: [], unread: [] });
+});
+
+test('a refused pause is reported, even if the replicas have all writes so far', async () => {
+  const { cause } = await pause('master', [9], 'ERROR,"NOPERM this user has no permissions"');
+  expect(cause).toBe('its Redis refuses `CLIENT PAUSE`');
 });

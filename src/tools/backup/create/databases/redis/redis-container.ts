@@ -3,19 +3,23 @@ import type { Pod } from '../../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../../core/api/meta/object.ts';
 import { shellWord } from '../../../../../core/base/pure/shell-words.ts';
 import { withTimeout } from '../../../../../core/base/with-timeout.ts';
+import { ExecFailure } from '../../../../../core/client/exec-stream.ts';
 import { execInPod } from '../../../../../core/client/exec.ts';
 import type { OpenCluster } from '../../../../../core/client/open-cluster.ts';
 import { isBelow } from '../../../../catalog/plan/data/data-paths.ts';
-import type { DatabaseContainer } from '../../../../catalog/plan/data/servers.ts';
+import { serversOfPod, type DatabaseContainer } from '../../../../catalog/plan/data/servers.ts';
 import { mountsOf } from '../../../../catalog/plan/data/workload.ts';
 import { containerStatusOf } from '../../../../stops/plan/lost-data.ts';
-import { namedPathsOf, withKubeletVariables, type SettingSources } from './server-settings.ts';
+import { commandOf, filesInManifests, sourcesInManifests } from './manifest-settings.ts';
+import { namedPathsOf, type SettingSources } from './server-settings.ts';
 
 export interface RedisContainer {
   readonly cluster: OpenCluster;
   readonly pod: Pod;
   readonly server: DatabaseContainer;
   readonly signal: AbortSignal;
+  /** Scripts cannot look into it, so its settings come from the manifests. */
+  readonly isBare?: boolean;
 }
 
 /** Begins each part of a script's output. The part's name follows on the same line. */
@@ -30,32 +34,66 @@ const NAMING_DEPTH_MAX = 4;
 
 type Parts = readonly (readonly [name: string, text: string])[];
 
+/** Some container runtimes report that as an error of the request, and others as the output. */
+const NOT_FOUND = /executable file.*not found|\bexec\b.*no such file or directory/i;
+
+/** Returns the output, or why there is none. It throws only if the operation is aborted. */
+export async function runProgram(
+  { cluster, pod, server, signal }: RedisContainer,
+  command: readonly string[],
+  stdin?: string,
+): Promise<{ readonly output: string } | 'not-found' | 'unreachable'> {
+  const { connection, exec = (call) => execInPod(connection, call) } = cluster;
+  try {
+    const { exitCode, stdout, stderr } = await exec({
+      namespace: namespaceOf(pod),
+      pod: nameOf(pod),
+      container: server.container.name,
+      command,
+      ...(stdin !== undefined && { stdin }),
+      signal: withTimeout(signal, SCRIPT_MS_MAX),
+    });
+    const output = stdout.toString();
+    return exitCode !== 0 && NOT_FOUND.test(output + stderr.toString()) ? 'not-found' : { output };
+  } catch (error) {
+    signal.throwIfAborted();
+    const isMissing = error instanceof ExecFailure && NOT_FOUND.test(error.message);
+    return isMissing ? 'not-found' : 'unreachable';
+  }
+}
+
+async function tryScript(target: RedisContainer, script: string, stdin?: string) {
+  const ran = await runProgram(target, ['sh', '-c', `${PRELUDE}\n${script}\npart end`], stdin);
+  if (typeof ran === 'string') return ran;
+  const parts = ran.output
+    .split(`\n${PART} `)
+    .slice(1)
+    .map((part) => {
+      const [name = ''] = part.split('\n', 1);
+      return [name, part.slice(name.length + 1)] as const;
+    });
+  return parts.pop()?.[0] === 'end' ? parts : 'unreachable';
+}
+
 /** Returns the parts that the script prints, or undefined if it did not run to its end. */
 export async function runScript(
-  { cluster, pod, server, signal }: RedisContainer,
+  target: RedisContainer,
   script: string,
   stdin?: string,
 ): Promise<Parts | undefined> {
-  const { connection, exec = (call) => execInPod(connection, call) } = cluster;
-  const outcome = await exec({
-    namespace: namespaceOf(pod),
-    pod: nameOf(pod),
-    container: server.container.name,
-    command: ['sh', '-c', `${PRELUDE}\n${script}\npart end`],
-    ...(stdin !== undefined && { stdin }),
-    signal: withTimeout(signal, SCRIPT_MS_MAX),
-  }).catch(() => signal.throwIfAborted());
-  const parts = (outcome?.stdout.toString().split(`\n${PART} `).slice(1) ?? []).map((part) => {
-    const [name = ''] = part.split('\n', 1);
-    return [name, part.slice(name.length + 1)] as const;
-  });
-  return parts.pop()?.[0] === 'end' ? parts : undefined;
+  const parts = target.isBare ? undefined : await tryScript(target, script, stdin);
+  return typeof parts === 'string' ? undefined : parts;
 }
+
+/** Plain processes see all processes of the machine, and have its mounts. */
+export const isPlainProcess = ({ pod, server }: RedisContainer) =>
+  containerStatusOf(pod, server.container)?.containerID?.startsWith('process://') === true;
 
 export const textOf = (parts: Parts, name: string) => parts.find(([own]) => own === name)?.[1];
 
 export interface ServerProcess {
-  readonly pid: number;
+  /** It is the container's main process, or there is no shell that could swallow SIGTERM. */
+  readonly getsSignal: boolean;
   /** Redis replaces its arguments with a title, such as `redis-server *:6379`. */
   readonly words: readonly string[];
   /** Empty unless the scripts run as the same user. */
@@ -65,6 +103,8 @@ export interface ServerProcess {
 }
 
 export interface ContainerLook {
+  readonly hasShell: boolean;
+  readonly isBare: boolean;
   readonly sources: SettingSources;
   /** The servers, without Sentinels and the children that write dumps. */
   readonly servers: readonly ServerProcess[];
@@ -84,24 +124,32 @@ for process in /proc/[0-9]*; do
   echo "$(readlink $process/cwd)"; cat $process/status; printf '\0'; cat $process/cmdline
 done 2>/dev/null`;
 
-/** Undefined if the container has no shell, or cannot be reached. */
+/** Undefined if the container cannot be reached. */
 export async function lookAtContainer(target: RedisContainer): Promise<ContainerLook | undefined> {
   const { container, workload } = target.server;
   const mounts = workload.disks.flatMap((disk) => mountsOf(container, disk));
   const resolving = mounts.map(
     ({ mountPath }, at) => `part ${at}; readlink -f "$ORDINAL_ROOT"${shellWord(mountPath)}`,
   );
-  // Plain processes see all processes of the machine, and have the same mounts.
-  const isPlain = containerStatusOf(target.pod, container)?.containerID?.startsWith('process://');
+  const isPlain = isPlainProcess(target);
   const listing = listProcesses(isPlain ? '*-server' : '*');
-  const parts = await runScript(target, [listing, ...resolving].join('\n'));
-  const self = parts && textOf(parts, 'self');
-  if (!parts || !self) return undefined;
+  const listed = await tryScript(target, [listing, ...resolving].join('\n'));
+  if (listed === 'unreachable') return undefined;
+  const [hasShell, parts] = listed === 'not-found' ? [false, []] : [true, listed];
   const realMounts = new Map(
     mounts.map(({ mountPath }, at) => [mountPath, textOf(parts, `${at}`)?.trim() || mountPath]),
   );
+  const isCommand = /(^|\/)(redis|valkey|keydb)-server$/.test(container.command?.[0] ?? '');
+  const self = textOf(parts, 'self') ?? '';
+  if (!/^Pid:/m.test(self)) {
+    const unseen = { ...processOf(''), getsSignal: isCommand || !hasShell };
+    // A sidecar's client would reach the server of another container.
+    const hasServer = serversOfPod(workload.pod).some((one) => one.container === container);
+    const [sources, servers] = [sourcesInManifests(target), hasServer ? [unseen] : []];
+    return { hasShell, isBare: true, sources, servers, realMounts, user: unseen.user };
+  }
   const processes = parts
-    .flatMap(([name, text]) => (name === 'process' ? processOf(text) : []))
+    .flatMap(([name, text]) => (name === 'process' ? processOf(text, isCommand) : []))
     .filter(
       ({ directory }) =>
         !isPlain || [...realMounts.values()].some((path) => isBelow(directory, path)),
@@ -110,19 +158,19 @@ export async function lookAtContainer(target: RedisContainer): Promise<Container
   const variables = new Map(pairs.map(([name = '', value = '']) => [name, value]));
   const { user, directory: start } = processOf(self);
   variables.set('PWD', start);
-  const written = [...(container.command ?? []), ...(container.args ?? [])];
-  const commands = [withKubeletVariables(written, variables), ...processes.map((one) => one.words)];
+  const commands = [commandOf(container, variables), ...processes.map((one) => one.words)];
   const servers = processes.filter(isServer);
   const sources = { commands, variables, files: new Map() };
-  return { sources, servers, realMounts, user };
+  return { hasShell, isBare: false, sources, servers, realMounts, user };
 }
 
-function processOf(text: string): ServerProcess {
+function processOf(text: string, isCommand = false): ServerProcess {
   const [status = '', ...words] = text.split('\0');
   const numbers = (field: string) =>
     (new RegExp(`^${field}:(.*)`, 'm').exec(status)?.[1]?.match(/\d+/g) ?? []).map(Number);
   return {
-    pid: numbers('Pid')[0] ?? 0,
+    // If the pod shares its processes, a main process is not 1, but its parent is outside the pod.
+    getsSignal: isCommand || numbers('Pid')[0] === 1 || numbers('PPid')[0] === 0,
     words: words.slice(0, words.findLastIndex((word) => word !== '') + 1),
     directory: status.split('\n', 1)[0]!,
     user: numbers('Uid')[1] ?? 0,
@@ -157,7 +205,8 @@ export async function withNamedFiles(
   path=$ORDINAL_ROOT$file; [ -f "$path" ] || path=$file
   if [ -f "$path" ] && [ -r "$path" ]; then part "$file"; head -c ${FILE_BYTES_MAX} "$path"; fi
 done`;
-    for (const [path, text] of (await runScript(target, script)) ?? []) files.set(path, text);
+    const read = (await runScript(target, script)) ?? filesInManifests(target.server, wanted);
+    for (const [path, text] of read) files.set(path, text);
   }
   return sources;
 }
@@ -166,7 +215,9 @@ export interface DiskLook {
   /** Undefined if the image has no `df`. */
   readonly freeBytes: number | undefined;
   readonly isWritable: boolean;
+  /** Also true if that is not known. */
   readonly lacksDump: boolean;
+  readonly lastDumpBytes: number | undefined;
 }
 
 interface DumpPlace {
@@ -182,6 +233,7 @@ export async function lookAtDisk(target: RedisContainer, place: DumpPlace): Prom
   const script = `directory=${shellWord(directory)}
 part space; df -Pk "$directory"
 part mode; stat -c '%u %g %a' "$directory"
+part size; stat -c %s "$directory"/${shellWord(file ?? 'dump.rdb')}
 [ -w "$directory" ] || part read-only
 [ ! -x "$directory" ] || [ -e "$directory"/${shellWord(file ?? '')} ] || part no-dump`;
   const parts = (await runScript(target, script)) ?? [];
@@ -193,6 +245,7 @@ part mode; stat -c '%u %g %a' "$directory"
   return {
     freeBytes: free === undefined ? undefined : 1024 * Number(free),
     isWritable: user === process.user ? textOf(parts, 'read-only') === undefined : modeAllows,
-    lacksDump: textOf(parts, 'no-dump') !== undefined,
+    lacksDump: parts.length === 0 || textOf(parts, 'no-dump') !== undefined,
+    lastDumpBytes: Number(textOf(parts, 'size')) || undefined,
   };
 }

@@ -3,6 +3,8 @@
 // printed.
 import { shellWord } from '../../../../../core/base/pure/shell-words.ts';
 import {
+  isPlainProcess,
+  runProgram,
   runScript,
   textOf,
   withNamedFiles,
@@ -16,7 +18,8 @@ export interface Answer {
   readonly info: ReadonlyMap<string, string>;
   /** What `CONFIG GET` has returned. */
   readonly config: ReadonlyMap<string, string>;
-  readonly hasStartedSave: boolean;
+  /** The replies to the commands, each on a line. An error begins with `ERROR`. */
+  readonly replies: string;
 }
 
 export interface RedisSession {
@@ -26,9 +29,10 @@ export interface RedisSession {
   send(commands: readonly string[], signal?: AbortSignal): Promise<Answer | undefined>;
 }
 
-export type NoSession = 'no-client' | 'no-login' | 'no-answer';
+export type NoSession = 'no-client' | 'no-login' | 'no-answer' | 'no-process';
 
 const QUESTIONS = ['save', 'dir', 'dbfilename'].map((option) => `CONFIG GET ${option}`);
+const CLIENTS = ['redis-cli', 'valkey-cli', 'keydb-cli'];
 /** The server logs each failed login. */
 const LOGINS_MAX = 8;
 /** Images name these files in their own command, which the server's title has replaced. */
@@ -46,6 +50,8 @@ export async function openSession(
   target: RedisContainer,
   { process, sources }: { process: ServerProcess; sources: SettingSources },
 ): Promise<RedisSession | NoSession> {
+  // The port in the manifest may belong to another server on this machine.
+  if (target.isBare && isPlainProcess(target)) return 'no-process';
   const tried = new Map<string, NoSession>();
   let failure: NoSession = 'no-answer';
   for (const further of [[], USUAL_FILES]) {
@@ -81,26 +87,39 @@ function clientOptionsOf({ words }: ServerProcess, sources: SettingSources): str
   const [, titleHost, titlePort] = /^\S+ -?(\S*):(\d+)(?: |$)/.exec(words[0] ?? '') ?? [];
   const socket = /^\S+ unixsocket:(\S+)/.exec(words[0] ?? '')?.[1] ?? first('unixsocket');
   const bound = titleHost ?? first('bind')?.replace(/^-| .*/g, '') ?? '*';
-  const host = /\*|^0\.0\.0\.0$|^::$/.test(bound) ? '127.0.0.1' : bound;
+  // A socket for all addresses of IPv6 has none of IPv4.
+  const loopback = bound.startsWith('::') ? ['::1', '127.0.0.1'] : ['127.0.0.1'];
+  const hosts = /\*|^0\.0\.0\.0$|^::$/.test(bound) ? loopback : [bound];
   const plainPort = titlePort ?? first('port') ?? '6379';
   const tlsPort = titlePort ?? first('tls-port');
-  const [certificate, key, authority] = [
-    first('tls-client-cert-file', 'tls-cert-file'),
-    first('tls-client-key-file', 'tls-key-file'),
-    first('tls-ca-cert-file'),
+  const isPlain = plainPort !== '0' && plainPort !== first('tls-port');
+  const ways = [
+    ...(isPlain ? [['-p', plainPort]] : []),
+    ...(tlsPort ? tlsOptionsOf(sources).map((options) => ['-p', tlsPort, ...options]) : []),
   ];
+  const isOnlySocket = words[0]?.includes(' unixsocket:');
+  const overTcp = hosts.flatMap((host) => ways.map((way) => ['-h', host, ...way]));
+  return [...(isOnlySocket ? [] : overTcp), ...(socket ? [['-s', socket]] : [])];
+}
+
+function tlsOptionsOf(sources: SettingSources): string[][] {
+  const first = (option: string) => valuesOf(option, sources)[0];
+  const identityOf = (prefix: string) => {
+    const [certificate, key] = [first(`${prefix}-cert-file`), first(`${prefix}-key-file`)];
+    return certificate && key ? ['--cert', certificate, '--key', key] : undefined;
+  };
+  const [ofClient, ofServer] = [identityOf('tls-client'), identityOf('tls')];
+  if (!ofClient && !ofServer) return [];
+  // Even if a certificate is optional, the server rejects one that is issued only for servers.
+  const isOptional = /^(no|optional)$/i.test(first('tls-auth-clients') ?? '');
+  const identities = isOptional ? [[], ofClient] : [ofClient ?? ofServer, []];
   // The connection stays in the container, so the server's certificate needs no check. The client
   // of Redis 6.0 cannot omit that check.
+  const authority = first('tls-ca-cert-file');
   const checks = [['--insecure'], ...(authority ? [['--cacert', authority]] : [])];
-  const withTls = checks.flatMap((check) =>
-    tlsPort && certificate && key
-      ? [['-h', host, '-p', tlsPort, '--tls', '--cert', certificate, '--key', key, ...check]]
-      : [],
+  return checks.flatMap((check) =>
+    identities.flatMap((identity) => (identity ? [['--tls', ...identity, ...check]] : [])),
   );
-  const isPlain = plainPort !== '0' && plainPort !== first('tls-port');
-  const isOnlySocket = words[0]?.includes(' unixsocket:');
-  const overTcp = [...(isPlain ? [['-h', host, '-p', plainPort]] : []), ...withTls];
-  return [...(isOnlySocket ? [] : overTcp), ...(socket ? [['-s', socket]] : [])];
 }
 
 const quoted = (text: string) =>
@@ -112,16 +131,34 @@ interface Call {
   readonly commands: readonly string[];
 }
 
+/** Returns what the container's client prints. */
+async function runClient(
+  target: RedisContainer,
+  options: readonly string[],
+  stdin: string,
+): Promise<{ readonly output: string } | NoSession> {
+  if (target.isBare) {
+    for (const client of CLIENTS) {
+      const ran = await runProgram(target, [client, '--csv', ...options], stdin);
+      if (ran !== 'not-found') return ran === 'unreachable' ? 'no-answer' : ran;
+    }
+    return 'no-client';
+  }
+  const script = `unset REDISCLI_AUTH VALKEYCLI_AUTH
+client=$(${CLIENTS.map((client) => `command -v ${client}`).join(' || ')})
+if [ "$client" ]; then part answer; "$client" --csv ${options.map(shellWord).join(' ')}; fi`;
+  const parts = await runScript(target, script, stdin);
+  if (!parts) return 'no-answer';
+  const output = textOf(parts, 'answer');
+  return output === undefined ? 'no-client' : { output };
+}
+
 async function send(target: RedisContainer, call: Call): Promise<Answer | NoSession> {
   const { options, login, commands } = call;
-  const script = `unset REDISCLI_AUTH VALKEYCLI_AUTH
-client=$(command -v redis-cli || command -v valkey-cli || command -v keydb-cli)
-if [ "$client" ]; then part answer; "$client" --csv ${options.map(shellWord).join(' ')}; fi`;
   const logIn = login.length > 0 ? [`AUTH ${login.map(quoted).join(' ')}`] : [];
-  const parts = await runScript(target, script, `${[...logIn, ...commands, 'INFO'].join('\n')}\n`);
-  if (!parts) return 'no-answer';
-  const text = textOf(parts, 'answer');
-  if (text === undefined) return 'no-client';
+  const ran = await runClient(target, options, `${[...logIn, ...commands, 'INFO'].join('\n')}\n`);
+  if (typeof ran === 'string') return ran;
+  const text = ran.output;
   const pairs = (pattern: RegExp) =>
     [...text.matchAll(pattern)].map(([, name = '', value = '']) => [name, value] as const);
   const info = new Map(pairs(/^(\w+):(.*)/gm));
@@ -129,5 +166,6 @@ if [ "$client" ]; then part answer; "$client" --csv ${options.map(shellWord).joi
   const config = pairs(/^"(\w+)",(".*")$/gm).map(
     ([name, value]) => [name, unquoted(value)] as const,
   );
-  return { info, config: new Map(config), hasStartedSave: text.includes('saving started') };
+  const replies = text.match(/^("|ERROR).*/gm) ?? [];
+  return { info, config: new Map(config), replies: replies.slice(logIn.length).join('\n') };
 }

@@ -1,14 +1,19 @@
 // Real servers on loopback, each as the plain process of a pod. The dump shows what was saved.
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { skipWithout } from '../../../../../cluster/node/runtime/needs-tools.fixture.ts';
 import { freePort } from '../../../../../core/base/free-port.fixture.ts';
 import { type Warning, warningLine } from '../../../../../core/base/pure/warning.ts';
-import type { ExecCommand } from '../../../../../core/client/exec.ts';
+import {
+  ExecFailure,
+  StreamFailure,
+  type ExecCommand,
+} from '../../../../../core/client/exec-stream.ts';
 import { operationContextOf } from '../../../../../core/volume-copy/operation-context.ts';
 import { UnsavedKeys } from './unsaved-keys.ts';
 
@@ -50,12 +55,42 @@ interface Layout {
   readonly hasHook?: boolean;
   readonly volumeHasAof?: boolean;
   readonly excluded?: string;
+  /** The only programs of its image. `files` are then also the keys of a mounted Secret. */
+  readonly programs?: readonly string[];
+  readonly isUnreachable?: boolean;
+  /** The pod may be stopped, although the backup lacks keys so far. */
+  readonly savesOnStop?: boolean;
+  /** May replace what a command prints. */
+  readonly answer?: (stdin: string, run: (stdin: string) => Buffer) => Buffer;
 }
 
 const dump = () => join(root, 'data', 'dump.rdb');
 const isSaved = () =>
   statSync(dump(), { throwIfNoEntry: false })?.isFile() === true &&
   readFileSync(dump(), 'latin1').includes('apples');
+
+function podOf(command: readonly string[], { env = {}, programs }: Layout) {
+  const volumeMounts = [{ name: 'data', mountPath: join(root, 'data') }];
+  const container = { name: 'main', image: 'redis:7', command, volumeMounts };
+  const bare = {
+    env: Object.entries(env).map(([name, value]) => ({ name, value })),
+    volumeMounts: [{ name: 'conf', mountPath: root }, ...volumeMounts],
+  };
+  const containerID = `${programs ? 'containerd' : 'process'}://1`;
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace: 'shop', name: 'db-0' },
+    spec: {
+      containers: [{ ...container, ...(programs && bare) }],
+      volumes: [
+        { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
+        { name: 'conf', secret: { secretName: 'conf' } },
+      ],
+    },
+    status: { containerStatuses: [{ name: 'main', containerID, state: { running: {} } }] },
+  };
+}
 
 async function backUp(layout: Layout) {
   const { args = [], script, files = {}, client = [], later = [], hasHook = false } = layout;
@@ -72,38 +107,33 @@ async function backUp(layout: Layout) {
   const shown: string[] = [];
   const exec = async ({ command: [program, ...words], stdin }: ExecCommand) => {
     shown.push(...words);
-    const options = { cwd: root, env, input: stdin as string, maxBuffer: 2 ** 28 };
-    return { ...spawnSync(program!, words, options), exitCode: 0 };
+    if (layout.isUnreachable) throw new StreamFailure('the node does not answer');
+    if (layout.programs?.includes(program!) === false)
+      throw new ExecFailure(`exec: "${program}": executable file not found in $PATH`);
+    const run = (input: string) =>
+      spawnSync(program!, words, { cwd: root, env, input, maxBuffer: 2 ** 28 }).stdout;
+    const input = (stdin ?? '') as string;
+    return { stdout: layout.answer?.(input, run) ?? run(input), stderr: '', exitCode: 0 };
   };
   const warnings: string[] = [];
   const work = operationContextOf({
     warn: (...warning: Warning) => warnings.push(warningLine(...warning)),
   });
   const keys = new UnsavedKeys({ exec } as never, work);
-  const volumeMounts = [{ name: 'data', mountPath: join(root, 'data') }];
-  const pod = {
-    kind: 'Pod',
-    metadata: { namespace: 'shop', name: 'db-0' },
-    spec: {
-      containers: [{ name: 'main', image: 'redis:7', command, volumeMounts }],
-      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
-    },
-    status: {
-      containerStatuses: [{ name: 'main', containerID: 'process://1', state: { running: {} } }],
-    },
-  };
+  const pod = podOf(command, layout);
+  const secret = { kind: 'Secret', metadata: { name: 'conf' }, stringData: files };
   const annotations = { 'ordinal.dev/exclude-from-backup': layout.excluded };
   const mayStop = await keys.save({
     pod,
     claims: [{ metadata: { namespace: 'shop', name: 'data', annotations } }],
     title: 'StatefulSet shop/db',
-    known: { objects: new Map() },
+    known: { objects: new Map([['Secret/shop/conf', secret]]) },
     hasHook,
     hasAppendOnlyFile: async () => layout.volumeHasAof === true,
   } as never);
   const reasons = keys.missing.map(({ reason }) => reason).join();
   expect([...shown, ...warnings, reasons].join('\n')).not.toContain(WORD);
-  expect(mayStop).toBe(reasons === '');
+  expect(mayStop).toBe(reasons === '' || layout.savesOnStop === true);
   return { isSaved: isSaved(), reasons, warnings };
 }
 
@@ -112,6 +142,15 @@ const WORD_LOGIN = ['--no-auth-warning', '-a', WORD];
 const CONFIG_LINE = `requirepass ${JSON.stringify(PASSWORD)}\n`;
 const NO_CONFIG = ['--rename-command', 'CONFIG', ''];
 const LOCKED = { later: ['config', 'set', 'requirepass', WORD] };
+const NO_SHELL = { programs: ['redis-cli'] };
+const NO_BGSAVE = ['--rename-command', 'BGSAVE', ''];
+const HASHED_USER = {
+  args: ['--aclfile', '../users.acl'],
+  files: {
+    'users.acl': `user default off\nuser app on #${createHash('sha256').update(WORD).digest('hex')} ~* +@all`,
+  },
+  client: ['--user', 'app', ...WORD_LOGIN],
+};
 
 test.for<[string, Layout]>([
   ['defaults', {}],
@@ -170,6 +209,23 @@ test.for<[string, Layout]>([
     { args: ['--appendonly', 'no'], later: ['config', 'set', 'appendonly', 'yes'] },
   ],
   ['an outdated REDISCLI_AUTH', { env: { REDISCLI_AUTH: WORD } }],
+  ['REDIS_USERNAME', { ...HASHED_USER, env: { REDIS_USERNAME: 'app', REDIS_PASSWORD: WORD } }],
+  ['VALKEY_USERNAME', { ...HASHED_USER, env: { VALKEY_USERNAME: 'app', VALKEY_PASSWORD: WORD } }],
+  ['no shell', NO_SHELL],
+  ['no shell, and an outdated REDISCLI_AUTH', { ...NO_SHELL, env: { REDISCLI_AUTH: WORD } }],
+  [
+    'no shell, and a password that the kubelet fills in',
+    { ...NO_SHELL, args: ['--requirepass', '$(PASS)'], env: { PASS: PASSWORD }, client: LOGIN },
+  ],
+  [
+    'no shell, and a password in a mounted Secret',
+    {
+      ...NO_SHELL,
+      args: ['--include', '../a.conf'],
+      files: { 'a.conf': CONFIG_LINE },
+      client: LOGIN,
+    },
+  ],
   ['a disabled CONFIG', { args: NO_CONFIG }],
   ['a disabled CONFIG and save points', { args: [...NO_CONFIG, '--save', '900', '1'] }],
   [
@@ -180,17 +236,48 @@ test.for<[string, Layout]>([
   expect(await backUp(layout)).toEqual({ isSaved: true, reasons: '', warnings: [] });
 });
 
-test('a Redis that accepts only TLS with a certificate saves its keys', async () => {
-  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=redis';
+test.for([
+  ['yes', 'serverAuth,clientAuth'],
+  ['optional', 'serverAuth'],
+  ['no', 'serverAuth'],
+])('a Redis with `tls-auth-clients %s` and a certificate for %s saves its keys', async (given) => {
+  const [mode, usage] = given as [string, string];
+  const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=redis -addext extendedKeyUsage=${usage}`;
   execFileSync('openssl', [...request.split(' '), '-keyout', 'key', '-out', 'crt'], {
     cwd: root,
     stdio: 'ignore',
   });
   const [crt, key] = [join(root, 'crt'), join(root, 'key')];
   const files = ['--tls-cert-file', crt, '--tls-key-file', key, '--tls-ca-cert-file', crt];
-  const args = ['--port', '0', '--tls-port', port, ...files];
-  const client = ['--tls', '--cert', crt, '--key', key, '--cacert', crt];
+  const args = ['--port', '0', '--tls-port', port, '--tls-auth-clients', mode, ...files];
+  const client = [
+    '--tls',
+    '--cacert',
+    crt,
+    ...(mode === 'yes' ? ['--cert', crt, '--key', key] : []),
+  ];
   expect(await backUp({ args, client })).toMatchObject({ isSaved: true, reasons: '' });
+});
+
+test('a Redis that binds only IPv6 saves its keys', async ({ skip }) => {
+  const addresses = Object.values(networkInterfaces()).flat();
+  skip(!addresses.some((one) => one?.address === '::1'), 'it needs IPv6');
+  // The server stays on loopback, with the title that `bind ::` would give it.
+  const args = ['--bind', '::1', '--proc-title-template', `{title} :::${port}`];
+  expect(await backUp({ args, client: ['-h', '::1'] })).toMatchObject({
+    isSaved: true,
+    reasons: '',
+  });
+});
+
+test('a backup waits for a child process that INFO does not show', async () => {
+  const refusal = 'ERROR,"ERR Another child process is active (AOF?): can\'t BGSAVE right now."\n';
+  let refusals = 2;
+  const answer: Layout['answer'] = (stdin, run) =>
+    stdin.includes('BGSAVE') && refusals-- > 0
+      ? Buffer.concat([Buffer.from(refusal), run('INFO\n')])
+      : run(stdin);
+  expect(await backUp({ ...NO_SHELL, answer })).toMatchObject({ isSaved: true, reasons: '' });
 });
 
 test.for<[string, Layout]>([
@@ -230,13 +317,42 @@ test.for<[string, Layout]>([
 test.for<[string, Layout, RegExp]>([
   [
     'an unknown password and an outdated append-only file',
-    { ...LOCKED, args: ['--appendonly', 'no'], volumeHasAof: true },
+    { ...LOCKED, args: ['--appendonly', 'no'], volumeHasAof: true, savesOnStop: true },
     /could not be asked/,
   ],
-  ['an unknown password', LOCKED, /could not be asked.*REDISCLI_AUTH/],
+  [
+    'an unknown password',
+    { ...LOCKED, savesOnStop: true },
+    /could not be asked.*REDISCLI_AUTH.*--without-snapshots/,
+  ],
+  [
+    'an unknown password, behind a shell',
+    { ...LOCKED, script: 'redis-server $SERVER; sleep 1' },
+    /REDISCLI_AUTH. If it is a cache/,
+  ],
+  [
+    'an unknown password, and a file that turns saving off',
+    {
+      ...LOCKED,
+      args: ['--dir', '..', '--include', 'a.conf', '--dir', 'data'],
+      files: { 'a.conf': 'save ""' },
+    },
+    /could not be asked/,
+  ],
+  [
+    'an unknown password and no shell',
+    { ...LOCKED, ...NO_SHELL, savesOnStop: true },
+    /accepts. Put the password/,
+  ],
+  [
+    'neither a shell nor a client',
+    { programs: [], savesOnStop: true },
+    /Use an image with redis-cli/,
+  ],
+  ['a node that does not answer', { isUnreachable: true }, /no command could be run/],
   [
     'a disabled BGSAVE, even with a hook',
-    { args: ['--rename-command', 'BGSAVE', ''], hasHook: true },
+    { args: NO_BGSAVE, hasHook: true, savesOnStop: true },
     /refuses `BGSAVE`/,
   ],
   [

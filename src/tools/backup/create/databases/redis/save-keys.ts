@@ -4,12 +4,19 @@ import { nameOf } from '../../../../../core/api/meta/object.ts';
 import { poll } from '../../../../../core/client/poll.ts';
 import { locateContainerPath } from '../../../../catalog/plan/data/data-directories.ts';
 import { isBelow } from '../../../../catalog/plan/data/data-paths.ts';
-import { keepsWritesInMemory } from '../../../../catalog/plan/data/persistence.ts';
+import {
+  keepsWritesInMemory,
+  neverSaves,
+  savesOnPvc,
+} from '../../../../catalog/plan/data/persistence.ts';
 import { imageFamilyOf } from '../../../../catalog/plan/families.ts';
 import { excludedPaths } from '../../../format/exclusions.ts';
 import {
   decideSave,
+  FAILED,
   flushesItsDump,
+  hasFailedToSave,
+  obstacleOnDisk,
   type Obstacle,
   type SaveOutcome,
   type ServerFacts,
@@ -23,7 +30,12 @@ import {
   type ServerProcess,
 } from './redis-container.ts';
 import { openSession, type Answer, type NoSession, type RedisSession } from './redis-session.ts';
-import { hasSavePointsIn, showsServerCommand, valuesOf } from './server-settings.ts';
+import {
+  hasSavePointsIn,
+  showsServerCommand,
+  valuesOf,
+  type SettingSources,
+} from './server-settings.ts';
 
 export interface SaveRequest extends RedisContainer {
   /** The PVCs whose data the backup stores. */
@@ -34,59 +46,124 @@ export interface SaveRequest extends RedisContainer {
 export interface SaveResult {
   readonly outcome: SaveOutcome;
   /**
-   * Has the server save and exit. Present if it depends on a save when it stops, and is not
-   * process 1, so that the kubelet's signal may never reach it.
+   * Has the server save and exit. Present if it depends on a save when it stops, and the kubelet's
+   * signal may never reach it.
    */
   readonly shutDown?: (signal: AbortSignal) => Promise<unknown>;
   /** It has just saved, and the disk may still have the earlier dump under that name. */
   readonly needsFlush?: boolean;
+  /** It cannot be made to save now, but nothing is known that keeps it from saving when it stops. */
+  readonly savesOnStop?: boolean;
 }
 
 const HOOK_REMEDY = 'Let a hook save its keys, as with --before';
-const UNASKED: Record<NoSession | 'no-shell', Obstacle> = {
-  'no-shell': {
-    cause: 'no shell could be run in its container',
+const PASSWORD_PLACE = "the password into the container's variable REDISCLI_AUTH";
+/** `--before` needs a shell, so a container without one has other remedies. */
+const UNASKED: Record<NoSession, Obstacle & { readonly withoutShell: string }> = {
+  'no-process': {
+    cause: 'its process cannot be examined',
     remedy: HOOK_REMEDY,
-    isUnseen: true,
+    withoutShell: 'Put `sh` into its PATH',
   },
-  'no-client': { cause: 'its container has no redis-cli', remedy: HOOK_REMEDY },
-  'no-answer': { cause: 'it does not answer `INFO`', remedy: HOOK_REMEDY },
+  'no-client': {
+    cause: 'its container has no redis-cli',
+    remedy: HOOK_REMEDY,
+    withoutShell: 'Use an image with redis-cli',
+  },
+  'no-answer': {
+    cause: 'it does not answer `INFO`',
+    remedy: HOOK_REMEDY,
+    withoutShell: 'Name its port with --port in its arguments',
+  },
   'no-login': {
     cause: 'none of its settings has a password that it accepts',
-    remedy: `${HOOK_REMEDY}, or put the password into the container's variable REDISCLI_AUTH`,
+    remedy: `${HOOK_REMEDY}, or put ${PASSWORD_PLACE}`,
+    withoutShell: `Put ${PASSWORD_PLACE}`,
   },
+};
+const UNREACHABLE: SaveOutcome = {
+  is: 'unasked',
+  cause: 'no command could be run in its container',
+  remedy: 'Check that its node responds, and that you have the permission for pods/exec',
+  isUnseen: true,
+};
+const REFUSED: SaveOutcome = {
+  is: 'unsaved',
+  cause: 'it refuses `BGSAVE`',
+  remedy: 'Let a user in its settings run that command',
 };
 
 /** Returns a result for each server, and throws only if the operation is aborted. */
-export async function saveKeys(request: SaveRequest): Promise<SaveResult[]> {
-  const look = await lookAtContainer(request);
-  if (!look) return [{ outcome: { is: 'unasked', ...UNASKED['no-shell'] } }];
+export async function saveKeys(given: SaveRequest): Promise<SaveResult[]> {
+  const look = await lookAtContainer(given);
+  if (!look) return [{ outcome: UNREACHABLE }];
   if (look.servers.length === 0) return [];
+  const request = { ...given, isBare: look.isBare };
   const sources = await withNamedFiles(request, look.sources);
   const results: SaveResult[] = [];
   for (const process of look.servers) {
     const session = await openSession(request, { process, sources });
-    if (typeof session === 'string')
-      results.push({ outcome: { is: 'unasked', ...UNASKED[session] } });
-    else results.push(await saveServer(request, { look, process, session }));
+    const found = { look, process, sources };
+    results.push(
+      typeof session === 'string'
+        ? await unaskedServer(request, found, session)
+        : await saveServer(request, found, session),
+    );
   }
   return results;
 }
 
-interface AskedServer {
+interface FoundServer {
   readonly look: ContainerLook;
   readonly process: ServerProcess;
-  readonly session: RedisSession;
+  readonly sources: SettingSources;
 }
 
-async function saveServer(request: SaveRequest, asked: AskedServer): Promise<SaveResult> {
-  const { look, process, session } = asked;
+const directoryOf = ({ process, sources }: FoundServer) =>
+  process.directory || valuesOf('dir', sources).find((path) => path.startsWith('/'));
+
+const firstMountOf = ({ realMounts }: ContainerLook) => [...realMounts.values()][0] ?? '/';
+
+async function unaskedServer(
+  request: SaveRequest,
+  found: FoundServer,
+  why: NoSession,
+): Promise<SaveResult> {
+  const { look, process, sources } = found;
+  const { cause, remedy, withoutShell } = UNASKED[why];
+  const outcome: SaveOutcome = {
+    is: 'unasked',
+    cause,
+    remedy: look.hasShell ? remedy : withoutShell,
+    ...(look.isBare && { isUnseen: true }),
+  };
+  const [directory, [file]] = [directoryOf(found), valuesOf('dbfilename', sources)];
+  const isStored = directory
+    ? placeOf(`${directory}/${file ?? 'dump.rdb'}`, look, request) === 'stored-pvc'
+    : savesOnPvc(request.server);
+  if (!isStored || !isSavingOn(request, sources) || !process.getsSignal) return { outcome };
+  const place = { directory: directory ?? firstMountOf(look), file, process, user: look.user };
+  const obstacle = obstacleOnDisk(await lookAtDisk(request, place));
+  if (!obstacle) return { outcome, savesOnStop: true };
+  return { outcome: { ...outcome, ...obstacle, cause: `${cause}, and ${obstacle.cause}` } };
+}
+
+/** Neither the manifests nor the files in the container turn the save points off. */
+function isSavingOn({ server }: SaveRequest, sources: SettingSources): boolean {
+  const written = hasSavePointsIn(sources);
+  return !neverSaves(server) && written !== false && written !== null;
+}
+
+async function saveServer(
+  request: SaveRequest,
+  found: FoundServer,
+  session: RedisSession,
+): Promise<SaveResult> {
+  const { look, process, sources } = found;
   const { info, config } = session.first;
   if ((info.get('redis_mode') ?? info.get('server_mode')) === 'sentinel')
     return { outcome: { is: 'skipped' } };
-  const [firstMount = '/'] = look.realMounts.values();
-  const named = valuesOf('dir', session.sources).find((path) => path.startsWith('/'));
-  const directory = config.get('dir') ?? (process.directory || (named ?? firstMount));
+  const directory = config.get('dir') ?? directoryOf(found) ?? firstMountOf(look);
   const file = config.get('dbfilename');
   const hasSavePoints = config.has('save')
     ? config.get('save') !== ''
@@ -97,7 +174,11 @@ async function saveServer(request: SaveRequest, asked: AskedServer): Promise<Sav
   const hasAppendOnlyFile = info.get('aof_enabled') === '1' && !keepsWritesInMemory(request.server);
   const decision = decideSave({ info, hasAppendOnlyFile, hasSavePoints, place, ...disk });
   const outcome = decision === 'save' ? await save(session, request) : decision;
-  const mayMissSignal = outcome.is === 'stored' && !hasAppendOnlyFile && process.pid !== 1;
+  if (outcome === REFUSED || outcome.is === 'unasked') {
+    const maySave = hasSavePoints ? !neverSaves(request.server) : isSavingOn(request, sources);
+    return { outcome, savesOnStop: process.getsSignal && maySave && !obstacleOnDisk(disk, info) };
+  }
+  const mayMissSignal = outcome.is === 'stored' && !hasAppendOnlyFile && !process.getsSignal;
   const needsFlush = decision === 'save' && outcome.is === 'stored' && !flushesItsDump(info);
   if (!mayMissSignal) return { outcome, needsFlush };
   return { outcome, needsFlush, shutDown: (signal) => session.send(['SHUTDOWN'], signal) };
@@ -133,8 +214,8 @@ function placeOf(
   return isStored ? 'stored-pvc' : 'excluded';
 }
 
-const isBusy = ({ info }: Answer) =>
-  info.get('rdb_bgsave_in_progress') === '1' || info.get('aof_rewrite_in_progress') === '1';
+/** A server has one child at a time, be it for a dump, a rewrite, a module or a slot migration. */
+const HAS_CHILD = /already in progress|child process is active/;
 
 const unsaved = (cause: string, remedy: string): SaveOutcome => ({ is: 'unsaved', cause, remedy });
 
@@ -149,17 +230,13 @@ async function save(session: RedisSession, request: SaveRequest): Promise<SaveOu
     const [runBefore, , runNow] = field('run_id');
     if (runBefore !== runNow)
       return unsaved('it has restarted during the save', 'See its log, and its memory limit');
-    if (answer.hasStartedSave) started = answer;
+    const { replies, info } = answer;
+    if (replies.includes('saving started')) started = answer;
     const [, savedAtStart, savedNow] = field('rdb_last_save_time');
     if (started && savedNow !== savedAtStart) return { is: 'stored' };
-    if (isBusy(answer)) return undefined;
-    if (answer.info.get('rdb_last_bgsave_status') !== 'ok') {
-      const remedy = 'It may refuse writes until a save succeeds, so see its log for the cause';
-      return unsaved('its save has failed', remedy);
-    }
-    return started
-      ? { is: 'stored' }
-      : unsaved('it refuses `BGSAVE`', 'Let a user in its settings run that command');
+    if (HAS_CHILD.test(replies) || info.get('rdb_bgsave_in_progress') === '1') return undefined;
+    if (hasFailedToSave(info)) return FAILED;
+    return started ? { is: 'stored' } : REFUSED;
   };
   const { last } = await poll(step, (outcome) => outcome !== undefined, request);
   return last ?? unsaved('its save has not finished in time', 'Raise --timeout');

@@ -1,6 +1,5 @@
 // Reads the settings of a Redis where the server got them: from its arguments, its variables, the
 // scripts that started it, and its configuration files. The values are never printed. Pure.
-import { withVariables } from '../../../../catalog/plan/data/container-settings.ts';
 import { withoutComments } from '../../../../catalog/plan/data/named-config.ts';
 
 export interface SettingSources {
@@ -21,6 +20,7 @@ const DEPTH_MAX = 3;
 
 /** What images and charts name the variables with a password, or with the path of its file. */
 const PASSWORD_VARIABLE = /^(REDIS|VALKEY|KEYDB).*(PASS|AUTH)/;
+const USER_VARIABLE = /^(REDIS|VALKEY|KEYDB)_USER(NAME)?$/;
 const FILE_VARIABLE = /_FILE$/;
 /** The images of Redis Stack, FalkorDB and Bitnami pass these variables on as arguments. */
 const ARGUMENTS_VARIABLE = /^(REDIS|VALKEY|KEYDB)_(ARGS|EXTRA_FLAGS)$/;
@@ -37,12 +37,6 @@ function scriptsOf({ commands, variables, files }: SettingSources): string[] {
 
 const configsOf = ({ files }: SettingSources) =>
   [...files].flatMap(([path, text]) => (isScript(path, text) ? [] : withoutComments(text)));
-
-/** The kubelet fills in `$(NAME)` before the program sees its arguments. */
-export const withKubeletVariables = (
-  command: readonly string[],
-  variables: SettingSources['variables'],
-) => command.map((word) => withVariables(word, (name) => variables.get(name)));
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
@@ -128,8 +122,16 @@ export function loginsOf(sources: SettingSources): string[][] {
     return (FILE_VARIABLE.test(name) ? fileText(value, sources) : value) || [];
   });
   const required = valuesOf('requirepass', sources);
-  const others = ofVariables.filter((password) => !required.includes(password));
-  return [...required.map((one) => [one]), ...ofUsers, ...[...new Set(others)].map((one) => [one])];
+  const passwords = [...new Set(ofVariables)];
+  const users = [...sources.variables].flatMap(([name, user]) =>
+    USER_VARIABLE.test(name) && user !== '' ? user : [],
+  );
+  return [
+    ...required.map((one) => [one]),
+    ...ofUsers,
+    ...passwords.filter((one) => !required.includes(one)).map((one) => [one]),
+    ...users.flatMap((user) => passwords.map((one) => [user, one])),
+  ];
 }
 
 const allTextsOf = (sources: SettingSources) => [

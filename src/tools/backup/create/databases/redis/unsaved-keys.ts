@@ -38,6 +38,7 @@ import { EXCLUDE_ANNOTATION } from '../../../plan/excluded-claims.ts';
 import type { PodWithClaims } from '../empty-volumes.ts';
 import type { SaveOutcome } from './decide-save.ts';
 import { saveKeys, type SaveResult } from './save-keys.ts';
+import { exitCodesDuring } from './watch-exits.ts';
 
 export interface RunningPod extends PodWithClaims {
   /** A hook runs in the pod before its volumes are read. */
@@ -51,6 +52,10 @@ interface SavedServer {
   readonly server: DatabaseContainer;
   readonly results: readonly SaveResult[];
   readonly missing: readonly LeftOutItem[];
+  /** What is missing, it would save if it were stopped. */
+  readonly needsStop: boolean;
+  /** The PVCs that `missing` is about. */
+  readonly claims: readonly PersistentVolumeClaim[];
   /** It has keys, and saves none when it stops. */
   readonly forgetsKeys: boolean;
   /** An empty PVC is no surprise: the server has no keys, or the backup has said what it lacks. */
@@ -58,6 +63,7 @@ interface SavedServer {
 }
 
 const DEFAULT_GRACE_SECONDS = 30;
+const BY_STOP = 'It also saves them if the backup stops its pod, as with --without-snapshots';
 const FOR_A_CACHE = `If it is a cache, give the PVC the annotation ${EXCLUDE_ANNOTATION}=true`;
 
 /**
@@ -87,7 +93,7 @@ export class UnsavedKeys {
     this.#work = work;
   }
 
-  /** Saves one server at a time. Returns false if keys are left, so the pod must not stop. */
+  /** Saves one server at a time. Returns false if a stop of the pod may lose keys. */
   async save(running: RunningPod): Promise<boolean> {
     const { pod } = running;
     let isSaved = true;
@@ -105,7 +111,7 @@ export class UnsavedKeys {
         uidOf(earlier.pod) === uidOf(pod);
       const saved = isFinal ? earlier! : await this.#saveServer(server, { ...running, claims });
       this.#servers.set(key, saved);
-      isSaved &&= saved.missing.length === 0;
+      isSaved &&= saved.missing.length === 0 || saved.needsStop;
     }
     return isSaved;
   }
@@ -126,11 +132,16 @@ export class UnsavedKeys {
       warn(
         `warning: ${name} in ${title} has its append-only file turned off, and no save points, so the backup lacks the keys that were written since its last save. ${persistence?.advice} ${FOR_A_CACHE}`,
       );
-    const missing = outcomes.flatMap((outcome) => missingItemsOf(outcome, server, running));
+    const lacking = outcomes
+      .map((outcome, at) => ({ outcome, savesOnStop: results[at]!.savesOnStop === true }))
+      .map((result) => ({ ...result, items: missingItemsOf(result, server, running) }))
+      .filter(({ items }) => items.length > 0);
+    const missing = lacking.flatMap(({ items }) => items);
+    const needsStop = lacking.length > 0 && lacking.every(({ savesOnStop }) => savesOnStop);
     const isExplained = ({ is }: SaveOutcome) => is === 'stored' || is === 'unsaved';
     const explainsEmptiness = warns || outcomes.some(isExplained);
     const forgetsKeys = outcomes.some((outcome) => outcome.is === 'cache' && outcome.hasKeys);
-    return { pod, server, results, missing, forgetsKeys, explainsEmptiness };
+    return { pod, server, results, missing, needsStop, claims, forgetsKeys, explainsEmptiness };
   }
 
   get missing(): LeftOutItem[] {
@@ -144,6 +155,26 @@ export class UnsavedKeys {
   /** Whether a server of the pod was made to save, and has not flushed the rename of its dump. */
   needsFlush(pod: Pod): boolean {
     return this.#unflushed.has(uidOf(pod));
+  }
+
+  /** Whether a server of these pods cannot be made to save, but saves when it is stopped. */
+  needsStop(pods: readonly Pod[]): boolean {
+    return this.#of(pods).some(({ needsStop }) => needsStop);
+  }
+
+  /** Runs `stop`. Only then does the backup have the keys of the servers that need a stop. */
+  async saveByStop(pods: readonly Pod[], stop: () => Promise<void>): Promise<void> {
+    const uids = new Set(pods.map(uidOf));
+    const due = [...this.#servers].filter(([, one]) => one.needsStop && uids.has(uidOf(one.pod)));
+    const containers = due.map(([, { pod, server }]) => ({ pod, container: server.container }));
+    const exitCodes = await exitCodesDuring(this.#cluster.client, containers, stop);
+    for (const [at, [key, saved]] of due.entries()) {
+      const { pod, server, claims } = saved;
+      const reason = `${server.database.name} in pod ${nameOf(pod)} has exited with code ${exitCodes[at]} when it was stopped, so it may not have saved the keys in its memory. Raise its terminationGracePeriodSeconds, and check that its volume has room for a second dump`;
+      const unsaved = exitCodes[at] ? claims : [];
+      const missing = unsaved.map((claim) => missingData.writes(keyOf(claim), reason));
+      this.#servers.set(key, { ...saved, missing, needsStop: false });
+    }
   }
 
   /** Whether a stop of these pods would erase the keys of a server without save points. */
@@ -205,7 +236,7 @@ async function excused(
 }
 
 function missingItemsOf(
-  outcome: SaveOutcome,
+  { outcome, savesOnStop }: SaveResult,
   { database }: DatabaseContainer,
   { pod, claims, isAccepted }: RunningPod,
 ): LeftOutItem[] {
@@ -216,6 +247,7 @@ function missingItemsOf(
   }
   if (outcome.is !== 'unasked' && outcome.is !== 'unsaved') return [];
   const failure = outcome.is === 'unasked' ? 'could not be asked to save' : 'has not saved';
-  const reason = `${subject} ${failure} the keys in its memory, because ${outcome.cause}. ${outcome.remedy}. ${FOR_A_CACHE}`;
+  const remedies = [outcome.remedy, ...(savesOnStop ? [BY_STOP] : []), FOR_A_CACHE];
+  const reason = `${subject} ${failure} the keys in its memory, because ${outcome.cause}. ${remedies.join('. ')}`;
   return claims.map((claim) => missingData.writes(keyOf(claim), reason));
 }

@@ -27,12 +27,14 @@ const MEMBER: CopyFacts = {
   staysUnchanged: false,
   continuesAfterFailure: false,
   isStrandedAtStop: false,
+  needsStopToSave: false,
   savesKeys: true,
   forgetsKeys: false,
   staysUnchangedAfterSave: false,
 };
 const deployment = { isMember: false };
 const idle = { staysUnchanged: true, staysUnchangedAfterSave: true };
+const locked = { ...idle, needsStopToSave: true };
 const inLargerBackup = { continuesAfterFailure: true };
 const alone = { lacksOtherMembers: true };
 
@@ -62,6 +64,12 @@ test.for<[string, Partial<CopyFacts>, string]>([
     'copy-in-use',
   ],
   ['a Deployment that could not return', { ...deployment, isStrandedAtStop: true }, 'refuse'],
+  ['an idle Deployment whose Redis saves only when it stops', { ...deployment, ...locked }, 'stop'],
+  [
+    'that Deployment, if it could not return',
+    { ...deployment, ...locked, isStrandedAtStop: true },
+    'copied',
+  ],
   ['a DaemonSet', { ...deployment, canStop: false }, 'copy-in-use'],
 ])('the verdict on %s', ([, facts, verdict]) => {
   expect(follow(decideCopy, { ...MEMBER, ...facts }).verdict).toBe(verdict);

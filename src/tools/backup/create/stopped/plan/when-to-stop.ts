@@ -17,7 +17,9 @@ export interface CopyFacts {
   readonly continuesAfterFailure: boolean;
   /** Like `isStranded`, but after the copy in advance, which may have taken hours. */
   readonly isStrandedAtStop: boolean;
-  /** Each Redis has written its keys, or there is none. */
+  /** A Redis cannot be made to save while it runs, but saves when it is stopped. */
+  readonly needsStopToSave: boolean;
+  /** Each Redis has written its keys or does so when it is stopped, or there is none. */
   readonly savesKeys: boolean;
   /** A Redis has no save points, so a stop would erase its keys. */
   readonly forgetsKeys: boolean;
@@ -55,7 +57,9 @@ const RULES: Rules<CopyFacts, Verdict | Refusal> = [
   [{ isMember: true, lacksOtherMembers: true, staysUnchanged: true }, 'copied'],
   // The backup of a single set would be useless without the member, so its eviction keeps waiting.
   [{ isMember: true, lacksOtherMembers: true, continuesAfterFailure: true }, 'leave-out'],
-  [{ isMember: false, staysUnchanged: true }, 'copied'],
+  [{ isMember: false, needsStopToSave: false, staysUnchanged: true }, 'copied'],
+  // A partial backup is better than none.
+  [{ isMember: false, isStrandedAtStop: true, staysUnchanged: true }, 'copied'],
   [{ isStrandedAtStop: true }, 'refuse'],
   [{ savesKeys: false }, 'copy-in-use'],
   [{ forgetsKeys: true, staysUnchangedAfterSave: true }, 'copied'],
