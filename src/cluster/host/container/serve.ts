@@ -9,6 +9,7 @@ import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 import { dataDirectory, defaultDataDirectory } from '../directory/data-directory.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
+import { IN_OWN_CONTAINER } from '../network/connection-owner.ts';
 import { exitCodeOf } from './engine.ts';
 import { createApiForwarder, createTcpForwarder } from './gate.ts';
 import { loopbackListeners, servePortTunnel } from './port-tunnel.ts';
@@ -58,9 +59,9 @@ export async function serveInContainer(
   }
   while (!asked.signal.aborted) {
     const place = [`--data-dir=${directory.root}`, '--port=0'];
-    const env = { ...process.env, ORDINAL_DETACH: undefined, ORDINAL_IN: undefined };
+    const own = { ORDINAL_DETACH: undefined, ORDINAL_IN: undefined, [IN_OWN_CONTAINER]: 'true' };
     up = spawn(process.execPath, [ENTRY_SCRIPT_PATH, 'up', ...words, ...place], {
-      env,
+      env: { ...process.env, ...own },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const ended = exitCodeOf(up);

@@ -13,14 +13,14 @@ export interface SudoCaller {
 }
 
 /** Returns undefined unless a non-root user called sudo. */
-function callerIds(): Pick<SudoCaller, 'uid' | 'gid'> | undefined {
+export function sudoCallerIds(): Pick<SudoCaller, 'uid' | 'gid'> | undefined {
   const [uid, gid] = ['SUDO_UID', 'SUDO_GID'].map((name) => Number(process.env[name] || NaN));
   const isCalled = process.geteuid?.() === 0 && Number.isInteger(uid) && Number.isInteger(gid);
   return isCalled && uid ? { uid, gid: gid ?? uid } : undefined;
 }
 
 export function sudoCaller(): SudoCaller | undefined {
-  const ids = callerIds();
+  const ids = sudoCallerIds();
   if (!ids) return undefined;
   const home = process.env['HOME'] ?? '';
   if (ownerOf(home) === ids.uid) return { ...ids, home };
@@ -32,7 +32,7 @@ export function sudoCaller(): SudoCaller | undefined {
 
 /** Whether the sudo user owns the path or its nearest existing ancestor. */
 export function isOwnedBySudoCaller(path: string): boolean {
-  const ids = callerIds();
+  const ids = sudoCallerIds();
   if (!ids) return false;
   let place = path;
   while (ownerOf(place) === undefined && dirname(place) !== place) place = dirname(place);

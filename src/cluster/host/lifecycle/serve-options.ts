@@ -14,6 +14,7 @@ import type { ImageChannel } from '../../node/image/image-messages.ts';
 import type { KubeletSettings } from '../../node/kubelet.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { Ownership } from '../directory/directory-owner.ts';
+import type { findStranger } from '../network/connection-owner.ts';
 
 /** The container runtime that the launcher chose, which it passes to the server. */
 export type RuntimeChoice =
@@ -90,6 +91,8 @@ export interface ServeOptions {
 export interface HostNetworkAccess {
   readonly dial: OutsideDialer;
   readonly listen: ListenerSockets['listen'];
+  /** Looks the client of a connection up in the host's namespaces. */
+  readonly findStranger: typeof findStranger;
   /** Starts the network process in the host network. */
   startNetworkProcess(): void;
   /** A channel to the process that pulls images in the host network. */

@@ -103,7 +103,9 @@ export async function serve(
   const auditLog = path === undefined ? undefined : createAuditFile({ path, logger });
   const { registryFd } = options;
   const registry =
-    registryFd === undefined ? undefined : await startRegistry(registryFd, directory);
+    registryFd === undefined
+      ? undefined
+      : outside && (await startRegistry({ fd: registryFd }, directory, outside));
   const apiServer = readApiServerFile(options.layout?.apiServerFile);
   const closedPort = options.registryAccess === 'none' ? registry?.port : undefined;
   const access = { ...options.access, closedPort };

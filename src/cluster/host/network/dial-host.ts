@@ -6,6 +6,7 @@ import { isHostName } from '../../net/dns/machine-names.ts';
 import type { ImageChannel, ImageReply } from '../../node/image/image-messages.ts';
 import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
 import type { HostNetworkAccess } from '../lifecycle/serve-options.ts';
+import type { ConnectionEnds, Stranger } from './connection-owner.ts';
 
 export interface DialRequest {
   readonly id: number;
@@ -13,6 +14,12 @@ export interface DialRequest {
   readonly port: number;
   /** Listens on the address instead of connecting to it. */
   readonly listens?: boolean;
+}
+
+/** Asks who has opened a connection that the server has accepted from the host. */
+export interface OwnerRequest {
+  readonly id: number;
+  readonly ends: ConnectionEnds;
 }
 
 /**
@@ -44,10 +51,12 @@ export interface DialFailure {
 export interface DialReply {
   readonly id?: number;
   readonly failure?: DialFailure;
+  /** The reply to an OwnerRequest. Null for the owner. */
+  readonly stranger?: Stranger | null;
 }
 
 interface Waiting {
-  readonly resolve: (handle: Socket | Server) => void;
+  readonly resolve: (result: Socket | Server | Stranger | null) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -58,16 +67,17 @@ interface Waiting {
  */
 export function createOutsideDialer({
   isClusterAddress,
-}: AddressPlan): Pick<HostNetworkAccess, 'dial' | 'listen'> {
+}: AddressPlan): Pick<HostNetworkAccess, 'dial' | 'listen' | 'findStranger'> {
   const waiting = new Map<number, Waiting>();
   let lastId = 0;
 
   process.on('message', (message, handle) => {
-    const { id, failure } = message as DialReply;
+    const { id, failure, stranger } = message as DialReply;
     if (id === undefined) return;
     const call = waiting.get(id);
     waiting.delete(id);
     if (failure) call?.reject(Object.assign(new Error(failure.message), failure));
+    else if (stranger !== undefined) call?.resolve(stranger);
     else if (!(handle instanceof Socket || handle instanceof Server))
       call?.reject(new Error('EOF'));
     else if (call) call.resolve(handle);
@@ -78,14 +88,14 @@ export function createOutsideDialer({
     waiting.clear();
   });
 
-  const ask = async (request: Omit<DialRequest, 'id'>) => {
+  const ask = async (request: Omit<DialRequest, 'id'> | Omit<OwnerRequest, 'id'>) => {
     if (!process.connected) throw ended();
     const id = ++lastId;
-    const handle = new Promise<Socket | Server>((resolve, reject) =>
+    const result = new Promise<Socket | Server | Stranger | null>((resolve, reject) =>
       waiting.set(id, { resolve, reject }),
     );
     void startDialer().then(() => send({ id, ...request }));
-    return await handle;
+    return await result;
   };
   // The name that pods use for the host becomes `localhost`, because the host itself cannot resolve
   // it.
@@ -94,6 +104,10 @@ export function createOutsideDialer({
   return {
     dial: (host, port) => (isClusterAddress(host) ? undefined : () => dial(host, port)),
     listen: ({ address: host, port }) => ask({ host, port, listens: true }) as Promise<Server>,
+    async findStranger({ localAddress, localPort, remoteAddress, remotePort }) {
+      const ends = { localAddress, localPort, remoteAddress, remotePort };
+      return ((await ask({ ends })) as Stranger | null) ?? undefined;
+    },
   };
 }
 

@@ -9,11 +9,13 @@ import { join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import type { ImageRequest } from '../../node/image/image-messages.ts';
 import { programPath } from '../program-path.ts';
+import { findStranger } from './connection-owner.ts';
 import type {
   DialFailure,
   DialReply,
   DialRequest,
   ImagesMessage,
+  OwnerRequest,
   StartRequest,
 } from './dial-host.ts';
 import { EXTRA_CA_VARIABLE } from './extra-cas.ts';
@@ -22,11 +24,12 @@ import { NETWORK_PROCESS_FLAG } from './network-files.ts';
 /** The connection timeout, which equals the longest timeout that a webhook can have. */
 const CONNECT_TIMEOUT_MS = 30_000;
 
-type Request = DialRequest | StartRequest | Required<ImagesMessage<ImageRequest>>;
+type Request = DialRequest | OwnerRequest | StartRequest | Required<ImagesMessage<ImageRequest>>;
 
 process.on('message', (request: Request) => {
   if ('start' in request) startNetworkProcess();
   else if ('images' in request) passOn(request.images);
+  else if ('ends' in request) void identify(request);
   else if (request.listens) listen(request);
   else dial(request);
 });
@@ -98,6 +101,10 @@ function listen({ id, host, port }: DialRequest): void {
   const server = createServer((socket) => socket.destroy());
   server.on('error', (error) => answer({ id, failure: failureOf(error) }));
   server.listen({ host, port }, () => process.send?.({ id }, server, {}, () => server.close()));
+}
+
+async function identify({ id, ends }: OwnerRequest): Promise<void> {
+  answer({ id, stranger: (await findStranger(ends)) ?? null });
 }
 
 function answer(reply: DialReply, socket?: Socket): void {

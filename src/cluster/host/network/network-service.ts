@@ -39,6 +39,7 @@ import {
   type NamespaceSocketsOptions,
 } from '../../node/runtime/sandbox/namespace-sockets.ts';
 import { podDialers } from '../../node/runtime/sandbox/pod-dialer.ts';
+import { findStranger } from './connection-owner.ts';
 import { cachedFileReader, RESOLV_CONF } from './machine-files.ts';
 
 export interface NetworkService extends Pick<ServiceProxy, 'redirect' | 'setCarrier'> {
@@ -118,6 +119,8 @@ export async function openNetworkService(
     zone: () => zone,
     isInside: (address) => plan.isClusterAddress(address) || links.isLinked(address),
     services: egress.services,
+    hostAddress: EGRESS_ADDRESS,
+    isOfOwner: async (client) => !(await findStranger(client)),
     onError: (error) => report(SOCKS, [error.message]),
   });
   return {

@@ -15,7 +15,7 @@ let base: string;
 beforeEach(async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-registry-'));
   images = new PushedImages({ images: folder });
-  const server = createServer(createRegistryApi(images));
+  const server = createServer(createRegistryApi(images, () => Promise.resolve(undefined)));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   return () => {

@@ -1,9 +1,11 @@
 // The part of the OCI distribution API that clients need to push and pull.
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http';
+import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { isHostName } from '../../net/dns/machine-names.ts';
+import type { Stranger } from '../network/connection-owner.ts';
 import {
   digestOf,
   isDigest,
@@ -48,7 +50,29 @@ const failure = (status: number, code: string, message: string) =>
 const noDigest = (text: string) =>
   failure(400, 'DIGEST_INVALID', `${JSON.stringify(text)} is not a valid digest`);
 
-export function createRegistryApi(images: PushedImages): RequestListener {
+/**
+ * Clients print no message for their first request, and a reply to HEAD has none. These statuses
+ * make them go on to a request whose refusal they print.
+ */
+function refusalStatus({ method, url = '' }: IncomingMessage): number {
+  if (url === '/v2/') return 401;
+  return method === 'HEAD' && url.includes('/blobs/') ? 404 : 403;
+}
+
+function refusalOf(request: IncomingMessage, { uid }: Stranger): Reply {
+  const client =
+    uid === undefined ? 'the user of this connection was not found' : `you have UID ${uid}`;
+  return failure(
+    refusalStatus(request),
+    'DENIED',
+    `this registry serves only root and the user who started its cluster, but ${client}; run the command on this machine as one of them, or start your own cluster with \`ordinal up\` and use the registry that \`ordinal status\` reports`,
+  );
+}
+
+export function createRegistryApi(
+  images: PushedImages,
+  findStranger: (client: Socket) => Promise<Stranger | undefined>,
+): RequestListener {
   return (request, response) => {
     const send = async ({ status, headers, body, file }: Reply) => {
       const length = file ? file.end + 1 - file.start : (body?.length ?? 0);
@@ -57,7 +81,8 @@ export function createRegistryApi(images: PushedImages): RequestListener {
       if (!file || length === 0 || request.method === 'HEAD') response.end(body);
       else await pipeline(createReadStream(file.path, file), response);
     };
-    void answer(images, request)
+    void findStranger(request.socket)
+      .then((stranger) => (stranger ? refusalOf(request, stranger) : answer(images, request)))
       .catch((error: unknown) => {
         request.resume();
         const isTooLarge = error instanceof UploadTooLarge;
@@ -75,6 +100,13 @@ export function createRegistryApi(images: PushedImages): RequestListener {
 async function answer(images: PushedImages, request: IncomingMessage): Promise<Reply> {
   if (isOfWebPage(request))
     return failure(403, 'DENIED', 'this registry does not accept requests from web pages');
+  // An Ingress passes on the requests of every user of the machine, over the owner's connection.
+  if ('x-forwarded-for' in request.headers)
+    return failure(
+      403,
+      'DENIED',
+      'this registry cannot tell which user has sent a request through a proxy or an Ingress; connect to the address that `ordinal status` reports',
+    );
   const { pathname, searchParams: query } = new URL(`http://registry${request.url}`);
   if (pathname === '/v2/' || pathname === '/v2') return json(200, {});
   if (pathname === '/v2/_catalog') return json(200, { repositories: await images.repositories() });

@@ -1,6 +1,6 @@
 // Connects SOCKS clients: to names and addresses of the cluster, and directly to all others.
 import type { Server, Socket } from 'node:net';
-import { isDottedIpv4 } from '../../../core/api/meta/ip-address.ts';
+import { isDottedIpv4, isLoopback } from '../../../core/api/meta/ip-address.ts';
 import { findInZone } from '../dns/search.ts';
 import type { Zone } from '../dns/zone.ts';
 import { dialFirst } from '../transport/dial.ts';
@@ -12,6 +12,9 @@ export interface SocksDialerOptions {
   /** Whether the address belongs to this cluster or to a linked one. */
   readonly isInside: (address: string) => boolean;
   readonly services: Pick<ServiceProxy, 'connect'>;
+  /** The address at which pods reach the host's loopback interface. */
+  readonly hostAddress: string;
+  readonly isOfOwner: (client: Socket) => Promise<boolean>;
   readonly onError: (error: Error) => void;
 }
 
@@ -21,9 +24,18 @@ export interface SocksDialer {
 }
 
 export function createSocksDialer(options: SocksDialerOptions): SocksDialer {
-  const { zone, isInside, services, onError } = options;
-  const connect = async (host: string, port: number): Promise<Socket> => {
+  const { zone, isInside, services, hostAddress, isOfOwner, onError } = options;
+  const connect = async (host: string, port: number, client: Socket): Promise<Socket> => {
     const found = isDottedIpv4(host) ? [host] : findInZone(zone(), host);
+    const other = await dial(found, port);
+    // A local registry takes this process for the owner, so other users must not reach one through it.
+    const peer = (other.remoteAddress ?? '').replace(/^::ffff:/, '');
+    const isOfHost = isLoopback(peer) || (typeof found !== 'string' && found.includes(hostAddress));
+    if (!isOfHost || (await isOfOwner(client))) return other;
+    other.destroy();
+    throw Object.assign(new Error('only the owner may reach the host'), { code: 'EACCES' });
+  };
+  const dial = async (found: string | readonly string[], port: number): Promise<Socket> => {
     if (typeof found === 'string') return await dialFirst([found], port);
     let failure: unknown;
     for (const address of found) {

@@ -8,7 +8,7 @@ export interface SocksOptions {
   /** The port on the loopback interface. */
   readonly port: number;
   /** Connects for a client; throws Node's error. */
-  readonly connect: (host: string, port: number) => Promise<Socket>;
+  readonly connect: (host: string, port: number, client: Socket) => Promise<Socket>;
   readonly onError: (error: Error) => void;
 }
 
@@ -16,7 +16,16 @@ const VERSION = 5;
 const CONNECT = 1;
 const IPV4 = 1;
 const NAME = 3;
-const ANSWER = { done: 0, failed: 1, network: 3, host: 4, refused: 5, command: 7, address: 8 };
+const ANSWER = {
+  done: 0,
+  failed: 1,
+  denied: 2,
+  network: 3,
+  host: 4,
+  refused: 5,
+  command: 7,
+  address: 8,
+};
 const GREETING_BYTES = 2;
 const REQUEST_BYTES = 4;
 /** The timeout for a client's handshake. */
@@ -43,7 +52,7 @@ async function serve(client: Socket, connect: SocksOptions['connect']): Promise<
   if (host === undefined) return answer(client, ANSWER.address);
   if (command !== CONNECT) return answer(client, ANSWER.command);
   try {
-    const other = await connect(host, port);
+    const other = await connect(host, port, client);
     answer(client, ANSWER.done);
     relay(client, other, () => {});
   } catch (error) {
@@ -66,6 +75,7 @@ function answer(client: Socket, code: number): void {
 
 function failureOf(error: unknown): number {
   const code = systemErrorCode(error);
+  if (code === 'EACCES') return ANSWER.denied;
   if (code === 'ECONNREFUSED') return ANSWER.refused;
   if (code === 'ENETUNREACH') return ANSWER.network;
   return code === 'EHOSTUNREACH' || code === 'ENOTFOUND' ? ANSWER.host : ANSWER.failed;
