@@ -204,8 +204,10 @@ async function printPlan(
   if (objects.some(({ action }) => action === 'conflict')) {
     print(`\nA restore of ${backup} would be refused, because it never overwrites a PVC.\n`);
   } else if (decision && decision.extent.of !== 'missing') {
-    const volumes = countWithNoun(objects.length - created.length, 'volume');
-    print(`\nA restore of ${backup} would overwrite ${volumes}.\n`);
+    const secrets = objects.filter(({ object }) => object.kind === 'Secret').length;
+    const volumes = countWithNoun(objects.length - created.length - secrets, 'volume');
+    const passwords = secrets > 0 ? `, and passwords in ${countWithNoun(secrets, 'Secret')}` : '';
+    print(`\nA restore of ${backup} would overwrite ${volumes}${passwords}.\n`);
   } else
     print(`\nA restore of ${backup} would create ${countWithNoun(created.length, 'object')}.\n`);
   if (wide.length === 0) return;

@@ -16,8 +16,8 @@ export interface LocalRegistry {
 }
 
 /**
- * Serves only the cluster's owner and root. Pods and image pulls count as the owner, whose processes
- * open their connections. The registry's code is loaded with the first request.
+ * Serves only the cluster's owner and root. Pods and image pulls count as the owner, whose
+ * processes open their connections. The registry's code is loaded with the first request.
  */
 export async function startRegistry(
   socket: { fd: number } | { host: string; port: number },

@@ -28,7 +28,7 @@ export function createSocksDialer(options: SocksDialerOptions): SocksDialer {
   const connect = async (host: string, port: number, client: Socket): Promise<Socket> => {
     const found = isDottedIpv4(host) ? [host] : findInZone(zone(), host);
     const other = await dial(found, port);
-    // A local registry takes this process for the owner, so other users must not reach one through it.
+    // A local registry takes this process for the owner, so it must not connect other users to one.
     const peer = (other.remoteAddress ?? '').replace(/^::ffff:/, '');
     const isOfHost = isLoopback(peer) || (typeof found !== 'string' && found.includes(hostAddress));
     if (!isOfHost || (await isOfOwner(client))) return other;

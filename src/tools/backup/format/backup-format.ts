@@ -133,6 +133,8 @@ export interface PreviousDataInfo {
   readonly isKept: boolean;
   /** A refresh has replaced this data, or the undo of a refresh. */
   readonly isOfCopy?: boolean;
+  /** The keys of Secrets that the undo returns, such as `db/password`. */
+  readonly passwords?: readonly string[];
 }
 
 export interface DividedSet {

@@ -32,6 +32,7 @@ import { checkFreeSpace, oversizeWarningOf } from './in-place/foresee-space.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
 import { missingMembers, planMember } from './in-place/restore-member.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
+import { keysText, warnOfOutdatedPods } from './in-place/secrets/restore-passwords.ts';
 import { planAfterRollout } from './in-place/unsafe-stops.ts';
 import { objectsToCreate } from './isolated/isolate-copy.ts';
 import { collectionOf } from './objects/create-objects.ts';
@@ -42,6 +43,7 @@ import { resolveSubject } from './one-object/named-object.ts';
 import { planObject } from './one-object/restore-object.ts';
 import { prepareForOperators } from './operators/for-operators.ts';
 import { isForCopy, type RestoreDecision } from './plan/decide-restore.ts';
+import { changedKeys, type RestoredPasswords } from './plan/plan-passwords.ts';
 import type { DecidedRestore } from './request/restore-command.ts';
 import type { RestoreOptions } from './request/restore-options.ts';
 import { setOfMember } from './request/set-of-member.ts';
@@ -96,14 +98,14 @@ async function previewApplication(
   const previewOf = (objects: PreviewedObject[]) => ({ backup: backup.name, decision, objects });
   if (set && extent.of === 'member') {
     const { ordinal } = extent;
-    const member = { backup, set: setOfMember(backup, set, ordinal), ordinal };
+    const member = { backup, decision, set: setOfMember(backup, set, ordinal), ordinal };
     const { members } = await planAfterRollout((own) => planMember(cluster, member, own), work);
     await checkFreeSpace(cluster, { backup, members }, work);
     await warnOfEmptyWorkloads(cluster.client, { backup, members }, work);
     return previewOf(members.flatMap(replacedClaims));
   }
   if (set && extent.of === 'all-data') {
-    const { members, missing } = await planAfterRollout(
+    const { members, missing, passwords } = await planAfterRollout(
       (own) => planInPlace(cluster, { backup, subject: set, decision }, own),
       work,
     );
@@ -115,7 +117,14 @@ async function previewApplication(
     );
     if (set.kind !== CLAIM_SUBJECT)
       for (const text of members.flatMap(subPathTexts)) work.warn(text);
-    return previewOf([...members.flatMap(replacedClaims), ...created]);
+    const changed = passwords.filter((one) => changedKeys(one).length > 0);
+    for (const one of changed)
+      await warnOfOutdatedPods(cluster.client, { ...one, keys: changedKeys(one), members }, work);
+    return previewOf([
+      ...members.flatMap(replacedClaims),
+      ...changed.map(changedSecret),
+      ...created,
+    ]);
   }
   const objects: PreviewedObject[] = [];
   for (const part of prepared.parts)
@@ -292,6 +301,13 @@ function subPathTexts({ volumes, workloads }: RestoredMember): string[] {
         `PVC ${keyOf(stored)} is mounted only through subPath, so the restore refuses if its volume has other entries; a dry run cannot look at them`,
     );
 }
+
+const changedSecret = (passwords: RestoredPasswords): PreviewedObject => ({
+  object: passwords.live,
+  action: 'overwrite',
+  isClusterScoped: false,
+  remark: `it gets the backup's ${keysText(changedKeys(passwords))}; the present values are kept`,
+});
 
 function replacedClaims({ member, volumes }: RestoredMember): PreviewedObject[] {
   return volumes.map(({ stored, loss, state }) => ({

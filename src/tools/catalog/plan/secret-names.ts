@@ -26,6 +26,13 @@ const PASSWORD_WORD = new RegExp(`(${PASSWORD})($|[-_.])`, 'i');
  */
 export const mentionsPassword = (name: string) => PASSWORD_WORD.test(name);
 
+/**
+ * Matches the names of credentials on which stored data does not depend: they belong to another
+ * system or to a connection, or are only switches.
+ */
+export const UNRELATED_TO_DATA =
+  /smtp|mail|ldap|proxy|s3|aws|oauth|oidc|csrf|xsrf|tls|ssl|cert|\.key$|(key|trust)store|htpasswd|empty|random|public/i;
+
 /** Whether the name suggests a client's credential. */
 export const mayBeLogin = (name: string) =>
   mentionsPassword(name) || /secret[-_]?(access[-_]?)?key$|(^|_)auth$|token$/i.test(name);

@@ -9,7 +9,11 @@ import {
   podWorkloadOf,
   type Workload,
 } from '../../catalog/plan/data/workload.ts';
-import { secretKindOf, type SecretKind } from '../../catalog/plan/secret-names.ts';
+import {
+  secretKindOf,
+  UNRELATED_TO_DATA,
+  type SecretKind,
+} from '../../catalog/plan/secret-names.ts';
 import { objectsOfKind, type Application } from './application.ts';
 import { identityOf } from './object-names.ts';
 
@@ -37,12 +41,6 @@ export interface Credential {
 }
 
 const OF_ADMINISTRATOR = /admin|root|superuser/i;
-/**
- * Matches the names of credentials on which stored data does not depend: they belong to another
- * system or to a connection, or are only switches.
- */
-const UNRELATED =
-  /smtp|mail|ldap|proxy|s3|aws|oauth|oidc|csrf|xsrf|tls|ssl|cert|\.key$|(key|trust)store|htpasswd|empty|random|public/i;
 
 /**
  * Matches passwords that the application only compares with what its peers send, and does not
@@ -103,7 +101,7 @@ function weightOf(
 ): Credential['matters'] | undefined {
   const is = (pattern: RegExp) => pattern.test(name) || pattern.test(key);
   const isA = (kind: SecretKind) => secretKindOf(name) === kind || secretKindOf(key) === kind;
-  if (is(UNRELATED)) return undefined;
+  if (is(UNRELATED_TO_DATA)) return undefined;
   // An encryption key matters even without a PVC, because the encrypted data may be in a database
   // outside the application.
   if (isA('encryption-key')) return 'surely';

@@ -1,16 +1,13 @@
 // Finds out what a restore in place would stop and overwrite. It refuses to mix old and new data.
 import { namedPodTemplatesOf } from '../../../../core/api/core/pod/pod-specs.ts';
-import type { Pod, Secret } from '../../../../core/api/generated/types.ts';
-import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
   controllerOf,
   nameOf,
-  namespacedName,
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
 import {
   isDividedSet,
@@ -23,7 +20,6 @@ import {
   RESTORING_ANNOTATION,
   restoredFromOf,
 } from '../../../../core/api/ordinal/restore-marks.ts';
-import { secrets } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -31,7 +27,6 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { moveObstacle } from '../../create/objects/backup-objects.ts';
 import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from '../../objects/claim-workloads.ts';
-import { isHelmRecord } from '../../objects/helm-release.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { viewNamespace, type NamespaceView } from '../../objects/namespace-view.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
@@ -41,16 +36,18 @@ import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { canBeStopped, stopAdvice } from '../blockers/stop-pods-using-claims.ts';
 import { unmountedClaimsProblem } from '../claims/unmounted-claims.ts';
-import { isSameButForAddresses } from '../copies/own-addresses.ts';
 import { activePodsUsing } from '../live/claim-facts.ts';
 import { liveSet } from '../live/live-set.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
+import type { RestoredPasswords } from '../plan/plan-passwords.ts';
 import { storedSubject } from '../request/open-backup.ts';
 import { checkDatabase } from './check-own-databases.ts';
 import { mountsOtherPart, sharedVolumeAdvice } from './foreign-entries.ts';
 import { operatedSets, surplusMembers, type OperatedSet } from './operated-sets.ts';
 import { restoredMembers, type RestoredMember } from './restored-members.ts';
+import { warnOfSecrets } from './secrets/changed-secrets.ts';
+import { readPasswords } from './secrets/restore-passwords.ts';
 import { refuseUnsafeStops } from './unsafe-stops.ts';
 
 export interface InPlacePlan {
@@ -73,7 +70,7 @@ export async function planInPlace(
     decision,
   }: { backup: ReadBackup; subject: SetName; decision?: RestoreDecision },
   work: OperationContext,
-): Promise<InPlacePlan> {
+): Promise<InPlacePlan & { readonly passwords: readonly RestoredPasswords[] }> {
   const { client } = cluster;
   const { namespace } = subject;
   const what = `${subject.kind} ${subject.kind === 'Namespace' ? '' : `${namespace}/`}${subject.name}`;
@@ -122,8 +119,11 @@ export async function planInPlace(
   const unmanaged = stored.filter(
     (object) => !operated.some(({ objects }) => objects.includes(object)),
   );
-  await warnOfSecrets(cluster, { stored: unmanaged, decision }, work);
-  return plan;
+  const passwords = isCopy
+    ? []
+    : await readPasswords(client, { backup, stored: unmanaged, members, view });
+  await warnOfSecrets(cluster, { stored: unmanaged, decision, passwords }, work);
+  return { ...plan, passwords };
 }
 
 async function presentWorkloads(
@@ -288,48 +288,4 @@ function refuseOtherPods(plan: PlanCheckContext, stored: readonly KubernetesObje
     const advice = manualStopAdvice(pod) ?? stopAdvice(pod);
     throw refuse(`pod ${nameOf(pod)} uses one of its PVCs`, advice);
   }
-}
-
-/**
- * Warns about Secrets that have changed since the backup. Most databases store their passwords with
- * their data, so the restored passwords would not match those Secrets.
- */
-async function warnOfSecrets(
-  { client }: OpenCluster,
-  { stored, decision }: { stored: KubernetesObject[]; decision: RestoreDecision | undefined },
-  { warn }: OperationContext,
-) {
-  const changed = new Set<string>();
-  const absent = new Set<string>();
-  for (const secret of stored.filter(
-    (object): object is Secret => groupKindOf(object) === '/Secret',
-  )) {
-    const name = namespacedName(secret);
-    if (isHelmRecord(secret)) continue;
-    const live = await client
-      .resource(secrets)
-      .get(name)
-      .catch((error: unknown) =>
-        isNotFound(error) ? void absent.add(name.name) : ignoring(isForbidden)(error),
-      );
-    if (!live || jsonEqual(live.data ?? {}, secret.data ?? {})) continue;
-    const from = decision?.from.namespace ?? name.namespace;
-    if (!isSameButForAddresses([live, secret], { around: stored, from })) changed.add(name.name);
-  }
-  const isCopy = !!decision && isForCopy(decision);
-  const source = decision?.isPromotion ? 'the copy' : 'the original';
-  const target = decision?.isPromotion ? 'the original' : 'the copy';
-  if (isCopy && absent.size > 0)
-    warn(
-      `warning: ${target} lacks ${source}'s Secret ${[...absent].join(', ')}, whose passwords or keys the data may expect`,
-    );
-  if (changed.size === 0) return;
-  if (isCopy)
-    return warn(
-      `warning: Secret ${[...changed].join(', ')} of ${target} differs from ${source}'s and stays as it is, but the data may expect ${source}'s passwords or keys; until you set ${target}'s in its database, its clients and replicas may be unable to log in`,
-    );
-  warn(
-    `Secret ${[...changed].join(', ')} has changed since the backup and stays as it is, but the restored data may expect the earlier passwords or keys; ` +
-      'to get those back too, delete the Secret, restore once more without --in-place, and restart the pods',
-  );
 }

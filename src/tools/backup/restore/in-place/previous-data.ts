@@ -1,7 +1,8 @@
 // The data that a restore replaces is stored as a backup, so that the restore can be undone. No
 // restore picks such a backup unless it is named.
+import type { Secret } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { nameOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
@@ -21,6 +22,7 @@ import type { BackupLocation } from '../../format/backup-location.ts';
 import { readClusterIdentity, clusterOriginOf } from '../../format/cluster-id.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { isRestic } from '../../plan/restic-names.ts';
 import { type RestoreRecord, undoArguments } from '../../plan/restore-record.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
@@ -28,17 +30,21 @@ import { removeBackups } from '../../retention/remove-old.ts';
 import { expiredDataOfCopy } from '../../retention/retention.ts';
 import { isFolder, isRemote, openLocation } from '../../storage/open-location.ts';
 import { isRefreshOfCopy } from '../plan/decide-restore.ts';
+import { changedKeys, type RestoredPasswords } from '../plan/plan-passwords.ts';
 import { storedSubject } from '../request/open-backup.ts';
 import { restoreRecordFor, backupPathOf, type DecidedRestore } from '../request/restore-command.ts';
 import type { ReplacedData } from '../request/restore-options.ts';
 import { coordinationRecords } from './coordination-records.ts';
 import type { VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
+import { presentSecrets } from './secrets/restore-passwords.ts';
 
 export interface PreviousData {
   readonly record: RestoreRecord;
   /** Stores the present data as a backup. Absent with `discardPrevious`. */
   readonly save?: (refills: readonly VolumeRefill[]) => Promise<string>;
+  /** The Secrets of `passwords`, as this run has stored them. Empty until `save` has succeeded. */
+  readonly savedSecrets: readonly Secret[];
   /** Finds the data that this run has stored, or else that of the run that it continues. */
   find(): Promise<ReplacedData | undefined>;
   /** After a successful refresh: deletes the expired data of earlier runs, but never `own`. */
@@ -51,6 +57,7 @@ interface Replaced extends DecidedRestore {
   readonly sets: readonly AnySet[];
   /** The workloads that only the backup has. */
   readonly missing: readonly KubernetesObject[];
+  readonly passwords?: readonly RestoredPasswords[];
 }
 
 export async function previousData(
@@ -60,7 +67,9 @@ export async function previousData(
 ): Promise<PreviousData> {
   const { options, backup, subject, members } = replaced;
   const record = restoreRecordFor(replaced);
-  if (options.discardPrevious) return { record, find: () => Promise.resolve(undefined) };
+  const savedSecrets: Secret[] = [];
+  if (options.discardPrevious)
+    return { record, savedSecrets, find: () => Promise.resolve(undefined) };
   const target = targetOf(options, backup.name);
   refuseOtherFormat(target, options.from);
   // `find` runs after the attempt, which may have succeeded although its signal was aborted.
@@ -70,9 +79,11 @@ export async function previousData(
   let saved: string | undefined;
   return {
     record,
+    savedSecrets,
     async save(refills) {
+      const secrets = await presentSecrets(cluster.client, replaced.passwords ?? []);
       const collect = (output: BackupOutput) =>
-        collectPrevious(cluster, { ...replaced, refills, output });
+        collectPrevious(cluster, { ...replaced, refills, secrets, output });
       const wanted = {
         cluster,
         set: setKeyOf(subject),
@@ -82,11 +93,10 @@ export async function previousData(
       };
       const { name } = await writeBackup(place, wanted, work).catch((cause: unknown) => {
         work.signal.throwIfAborted();
-        const message = `the present data cannot be stored in ${target}, so nothing was changed: ${errorMessage(cause)}`;
-        const action = 'name another location with --previous-to, or add --discard-previous';
-        throw new OrdinalError('ORD_RESTORE', message, { action, cause });
+        throw notStoredError(target, cause);
       });
       saved = backupPathOf(target, name);
+      savedSecrets.push(...secrets);
       work.warn(`the previous data is stored as ${saved}`);
       return saved;
     },
@@ -120,6 +130,12 @@ export async function previousData(
       await removeBackups(place, { backups: expiredDataOfCopy(earlier, systemClock.now()) }, work);
     },
   };
+}
+
+function notStoredError(target: string, cause: unknown): OrdinalError {
+  const message = `the present data cannot be stored in ${target}, so nothing was changed: ${errorMessage(cause)}`;
+  const action = 'name another location with --previous-to, or add --discard-previous';
+  return new OrdinalError('ORD_RESTORE', message, { action, cause });
 }
 
 function refuseOtherFormat(target: string, source: string): void {
@@ -188,9 +204,15 @@ async function collectPrevious(
     subject,
     sets,
     missing,
+    passwords = [],
     refills,
+    secrets,
     output,
-  }: Replaced & { refills: readonly VolumeRefill[]; output: BackupOutput },
+  }: Replaced & {
+    refills: readonly VolumeRefill[];
+    secrets: readonly Secret[];
+    output: BackupOutput;
+  },
 ) {
   const own = isSetName(subject) ? { ...subject, kind: sets[0]!.kind } : subject;
   const claims = refills.flatMap((refill) => refill.mounted);
@@ -211,13 +233,19 @@ async function collectPrevious(
   const isKept = options.keepPrevious === true;
   const isOfCopy =
     isRefreshOfCopy(decision) || (isReplacedDataOfCopy(backup) && !decision.isPromotion);
+  const keys = passwords.flatMap((one) =>
+    changedKeys(one).map((key) => `${nameOf(one.live)}/${key}`),
+  );
+  const details = { ...(isOfCopy && { isOfCopy }), ...(keys.length > 0 && { passwords: keys }) };
+  const titles = secrets.map(titleOf);
   return {
     objects: [
-      ...objects.filter((object) => !isClaim(object)),
+      ...objects.filter((object) => !isClaim(object) && !titles.includes(titleOf(object))),
+      ...secrets,
       ...claims,
       ...records.filter((record) => !known.has(uidOf(record))),
     ],
     leftOut: [],
-    details: { previous: { replacedBy: backup.name, isKept, ...(isOfCopy && { isOfCopy }) } },
+    details: { previous: { replacedBy: backup.name, isKept, ...details } },
   };
 }

@@ -42,6 +42,7 @@ import { restoreDataRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import type { RestoredMember } from './restored-members.ts';
+import { restorePasswords, withoutSpared } from './secrets/restore-passwords.ts';
 import { planAfterRollout } from './unsafe-stops.ts';
 
 interface InPlace extends Pick<PreparedRestore, 'backup' | 'decision' | 'options' | 'refresh'> {
@@ -173,9 +174,10 @@ async function planAndReplace(
   const workloads = plan.workloads.filter(isStopped);
   const operated = plan.operated.filter(({ live }) => !live || isStopped(live));
   const sets = workloads.filter(isSet);
+  const passwords = withoutSpared(plan.passwords, members, work);
   const previous = await previousData(
     cluster,
-    { options, decision, backup, subject, members, sets, missing },
+    { options, decision, backup, subject, members, sets, missing, passwords },
     work,
   );
   const objects = all.map(({ object }) => object);
@@ -184,6 +186,7 @@ async function planAndReplace(
     before = await readOperatorManagedObjects(client, objects);
     for (const set of operated) await restoreDataRecords(client, set);
     await finishRollbacks(client, { backup, decision, members }, work);
+    await restorePasswords(client, { passwords, members, saved: previous.savedSecrets }, work);
     const reset = isForCopy(decision) ? resetRecordsOfCopy : resetCoordinationRecords;
     const names = await reset(client, { sets, stored: backup.objects });
     if (names.length > 0)

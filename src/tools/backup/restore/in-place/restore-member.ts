@@ -3,12 +3,14 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isStopped, isSet } from '../../../../core/api/ordinal/any-set.ts';
+import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { withSharedLists } from '../../../../core/client/shared-lists.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { SetName } from '../../objects/set-name.ts';
+import { setObjects } from '../../objects/set-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { liveSet } from '../live/live-set.ts';
 import { awaitPodsOfDeletedNodes } from '../live/lost-claims.ts';
@@ -23,6 +25,7 @@ import { restoreClaimRecords } from './operated-sets.ts';
 import { previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import { restoredMembers, type RestoredMember } from './restored-members.ts';
+import { warnOfSecrets } from './secrets/changed-secrets.ts';
 import { planAfterRollout, refuseUnsafeStops } from './unsafe-stops.ts';
 
 export interface MemberName {
@@ -32,7 +35,12 @@ export interface MemberName {
 
 export async function planMember(
   cluster: OpenCluster,
-  { backup, set: named, ordinal }: MemberName & { readonly backup: ReadBackup },
+  {
+    backup,
+    decision,
+    set: named,
+    ordinal,
+  }: MemberName & { readonly backup: ReadBackup; readonly decision?: DecidedRestore['decision'] },
   work: OperationContext,
 ) {
   const name = `${named.name}-${ordinal}`;
@@ -46,13 +54,18 @@ export async function planMember(
   const members = set
     ? await restoredMembers(cluster.client, backup, { namespace, workloads: [set], isWanted })
     : [];
-  if (!set || members.length === 0) {
+  if (!kept || !set || members.length === 0) {
     const message = `the backup ${backup.name} has no data of ${named.namespace}/${name}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message);
   }
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => stored));
   await checkMember(cluster.client, set, { backup, claims });
   await refuseUnsafeStops(cluster.client, { members, backup }, work);
+  // The other members keep their passwords, so the Secrets stay. An operator adapts the data.
+  if (!dataRecordsOf(set)) {
+    const stored = setObjects(backup.objects, { ...named, kind: kept.kind });
+    await warnOfSecrets(cluster, { stored, decision }, work);
+  }
   return { name, set, members };
 }
 
@@ -62,7 +75,7 @@ export async function restoreMember(
   { backup, decision, options, set: subject, ordinal }: MemberName & DecidedRestore,
   work: OperationContext,
 ): Promise<{ members: string[]; claims: PersistentVolumeClaim[]; leftRunning: string[] }> {
-  const member = { set: subject, ordinal };
+  const member = { decision, set: subject, ordinal };
   const claims = backup.volumes
     .map(({ claim }) => claim)
     .filter((claim) => claim.endsWith(`-${subject.name}-${ordinal}`));

@@ -20,8 +20,8 @@ import { listPods } from '../../objects/list-pods.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
 import { findStoredFile, readStoredText } from '../in-place/stored-files.ts';
+import { readSettingObjects } from '../live/setting-objects.ts';
 import { warning, type CheckedRestore, type Concern, type ReplacedWorkload } from './precaution.ts';
-import { readSettingObjects } from './replaced-workloads.ts';
 
 type MemberState = ReturnType<typeof parseGaleraState> & { readonly pod: string };
 

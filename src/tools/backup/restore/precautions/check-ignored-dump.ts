@@ -12,8 +12,8 @@ import { REDIS } from '../../../catalog/plan/databases/redis.ts';
 import { knownObjectsOf } from '../../objects/known-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { findStoredFile } from '../in-place/stored-files.ts';
+import { readSettingObjects } from '../live/setting-objects.ts';
 import type { CheckedRestore, Concern, ReplacedWorkload } from './precaution.ts';
-import { readSettingObjects } from './replaced-workloads.ts';
 
 const isLikeRedis = ({ database }: Server) => database.persistence === REDIS.persistence;
 
