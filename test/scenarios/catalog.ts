@@ -60,6 +60,7 @@ import { updateScenarios } from './updates.ts';
 import { verificationScenarios } from './verification.ts';
 import { volumeScenarios } from './volumes.ts';
 import { wayBackScenarios } from './ways-back.ts';
+import { wholeApplicationScenario } from './whole-application.ts';
 import { wholeLifeScenario } from './whole-life.ts';
 import { whoseFilesScenarios } from './whose-files.ts';
 
@@ -117,6 +118,7 @@ const written: readonly Scenario[] = [
     ...cassandraSequences,
   ].map((scenario): Scenario => ({ ...scenario, group: 'operators' })),
   wholeLifeScenario,
+  wholeApplicationScenario,
   movedMemberScenario,
   ...lostLeaderVolumeScenarios,
   ...incidentScenarios,
