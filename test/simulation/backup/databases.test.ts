@@ -311,6 +311,21 @@ describe.skipIf(!hasGnuTar)('a backup of Redis', () => {
     }),
   );
 
+  test.for<[string, boolean]>([
+    ['DB saved on disk\nBackground saving error', false],
+    ['Background saving terminated by signal 9', false],
+    ['Background saving error\nDB saved on disk', true],
+  ])('stops a server that cannot be asked, and has logged %j: %s', ([log, isStopped]) =>
+    play(async (app) => {
+      await app.start(running('redis:7', pretending('locked')));
+      await app.write('keys', 'dump.rdb');
+      app.site.logs.set('default/db-0', log);
+      const uid = await uidOfPod(app);
+      expect(await lacking(app, STOPPING)).toHaveLength(isStopped ? 0 : 1);
+      expect((await uidOfPod(app)) !== uid).toBe(isStopped);
+    }),
+  );
+
   test('is partial if a server that saves only when it stops is killed', () =>
     play(async (app) => {
       await app.start(running('redis:7', pretending('locked')));

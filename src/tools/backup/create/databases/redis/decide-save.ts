@@ -36,7 +36,7 @@ const MARGIN_BYTES = 2 ** 16;
 /** What a change is assumed to add to the dump. */
 const CHANGE_BYTES = 2 ** 10;
 
-export const FAILED: SaveOutcome = {
+export const FAILED: SaveOutcome & Obstacle = {
   is: 'unsaved',
   cause: 'its save has failed',
   remedy: 'It may refuse writes until a save succeeds, so see its log for the cause',

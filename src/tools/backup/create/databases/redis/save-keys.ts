@@ -21,6 +21,7 @@ import {
   type SaveOutcome,
   type ServerFacts,
 } from './decide-save.ts';
+import { logShowsFailedSave } from './read-save-log.ts';
 import {
   lookAtContainer,
   lookAtDisk,
@@ -52,7 +53,7 @@ export interface SaveResult {
   readonly shutDown?: (signal: AbortSignal) => Promise<unknown>;
   /** It has just saved, and the disk may still have the earlier dump under that name. */
   readonly needsFlush?: boolean;
-  /** It cannot be made to save now, but nothing is known that keeps it from saving when it stops. */
+  /** It cannot be made to save now, but nothing shows that it would not save when it stops. */
   readonly savesOnStop?: boolean;
 }
 
@@ -143,9 +144,13 @@ async function unaskedServer(
     : savesOnPvc(request.server);
   if (!isStored || !isSavingOn(request, sources) || !process.getsSignal) return { outcome };
   const place = { directory: directory ?? firstMountOf(look), file, process, user: look.user };
-  const obstacle = obstacleOnDisk(await lookAtDisk(request, place));
+  const obstacle = (await logShowsFailedSave(request))
+    ? FAILED
+    : obstacleOnDisk(await lookAtDisk(request, place));
   if (!obstacle) return { outcome, savesOnStop: true };
-  return { outcome: { ...outcome, ...obstacle, cause: `${cause}, and ${obstacle.cause}` } };
+  return {
+    outcome: { ...outcome, cause: `${cause}, and ${obstacle.cause}`, remedy: obstacle.remedy },
+  };
 }
 
 /** Neither the manifests nor the files in the container turn the save points off. */

@@ -15,7 +15,7 @@ interface PodContainer {
 /** How far a watch may lag behind the request which has shown that a pod is gone. */
 const LAG_MS_MAX = 5000;
 
-/** Runs `stop`, which returns when the pods are gone. A code is undefined if it was not reported. */
+/** Runs `stop`, which returns when the pods are gone. An unreported code is undefined. */
 export async function exitCodesDuring(
   client: Client,
   containers: readonly PodContainer[],
