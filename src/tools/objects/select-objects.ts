@@ -1,5 +1,6 @@
 // Finds the objects that the arguments of a command name.
 import { defineBuiltinResource } from '../../core/api/define-resource.ts';
+import { isObjectName, parseArguments } from '../../core/api/meta/object-arguments.ts';
 import { nameOf, namespaceOf, uidOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { notFound, StatusError } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -11,7 +12,6 @@ import { listAll } from '../../core/client/list-all.ts';
 import { fullName, namesResource, resourcesNamed } from '../../core/client/object-words.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { discoverKinds, type Discovery } from '../../core/client/served-kinds.ts';
-import { isObjectName, parseArguments } from './plan/object-arguments.ts';
 
 /** One object, or a collection. */
 export interface Selection {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { lintObjects } from '../lint-objects.ts';
 import { claim, deployment, mountAt, object, set } from '../manifests.fixture.ts';
-import { fieldLocation } from '../plan/field-place.ts';
+import { fieldLocation } from '../plan/manifest-lines.ts';
 
 const found = (one: KubernetesObject, renders = {}) =>
   lintObjects({ current: [one], ...renders })

@@ -7,7 +7,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { fieldLocation } from '../field-place.ts';
+import { fieldLocation } from '../manifest-lines.ts';
 import { RULE_TRAITS } from '../rule-traits.ts';
 import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
 import { manifestsOf, type FindingContext } from './finding-context.ts';
