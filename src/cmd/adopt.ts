@@ -1,6 +1,7 @@
 // `ordinal adopt`: converts a StatefulSet to an OrdinalSet, or back, without restarting its pods.
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { helmReleaseOf } from '../core/api/meta/helm-release.ts';
+import { parseOneObject } from '../core/api/meta/object-arguments.ts';
 import { ordinalSets, type AnySet } from '../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../core/api/resource-definition.ts';
 import { statefulSets } from '../core/api/resources.ts';
@@ -13,9 +14,9 @@ import { warn } from './until-interrupted.ts';
 
 /** `set`: `sts/web` or `oset/web`. */
 export async function adopt(set: string, options: ClusterOptions): Promise<void> {
-  const [type = '', name = '', ...more] = set.split('/');
-  const from = kindOf(type.toLowerCase());
-  if (!from || name === '' || more.length > 0) {
+  const { type = '', name = '' } = parseOneObject(set) ?? {};
+  const from = kindOf(type);
+  if (!from) {
     throw new OrdinalError('ORD_ADOPT', `"${set}" is neither a StatefulSet nor an OrdinalSet`, {
       action: 'specify the set as sts/web or oset/web',
     });

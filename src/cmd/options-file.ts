@@ -5,6 +5,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import type { Command, Option } from 'commander';
 import { isJsonObject, type Json, type JsonObject } from '../core/api/meta/object.ts';
 import { parseYaml } from '../core/api/meta/parse-yaml.ts';
+import { splitDocuments } from '../core/api/meta/yaml-documents.ts';
 import { errorMessage } from '../core/base/errors.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
 import { readUserFile, readYamlMapping } from '../core/user-files/user-file.ts';
@@ -209,7 +210,7 @@ function readSections(file: string, command: string): Record<'top' | 'own', Json
   for (const duplicate of parseYaml(text).duplicates) {
     warnAbout(file, `${duplicate}; only the last value is used`);
   }
-  const [preamble = '', ...documents] = text.split(/^---(?=\s|$)/m);
+  const [preamble = '', ...documents] = splitDocuments(text);
   const hasContent = (part: string) => /^[ \t]*[^\s#%]/m.test(part);
   if (documents.slice(hasContent(preamble) ? 0 : 1).some(hasContent)) {
     warnAbout(file, 'only the first YAML document is used', 'remove the line ---');

@@ -1,4 +1,7 @@
 // `ordinal reassign`: gives the volume of a PVC to a new PVC, and prints each step.
+import { persistentVolumes } from '../core/api/resources.ts';
+import { namesResource } from '../core/client/object-words.ts';
+import { parseOneObject } from '../core/api/meta/object-arguments.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { systemClock } from '../core/base/clock.ts';
 import { OrdinalError } from '../core/base/errors.ts';
@@ -16,7 +19,8 @@ export interface ReassignFlags extends ClusterOptions {
 }
 
 export async function reassign(source: string, flags: ReassignFlags): Promise<void> {
-  const [, named] = /^(?:pv|persistentvolumes?)\/([a-z0-9][a-z0-9.-]*)$/i.exec(source) ?? [];
+  const one = parseOneObject(source);
+  const named = one && namesResource(persistentVolumes, one.type) ? one.name : undefined;
   const given = named ?? claimName(source);
   const to = claimName(flags.to);
   const cluster = openCluster(flags);

@@ -1,4 +1,5 @@
 // Parses the object arguments of `ordinal why` and `ordinal watch`.
+import { isObjectName, parseOneObject } from '../../core/api/meta/object-arguments.ts';
 import { isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -10,7 +11,7 @@ import type { WhyOptions } from '../../tools/explain/why.ts';
 
 const KINDS = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
 
-const NAME = /^[^.%\s][^%\s]*$/;
+const isName = (name: string) => isObjectName(name) && !/^\.|\s/.test(name);
 
 const kindNamed = (type: string) =>
   KINDS.find((kind) => namesResource(EXPLAINED_KINDS[kind], type.toLowerCase()));
@@ -18,12 +19,10 @@ const kindNamed = (type: string) =>
 /** A single word is returned as a string, to be resolved against the cluster. */
 export function parseObjectArgument(words: readonly string[]): WhyOptions['object'] | string {
   if (words.length === 0) return undefined;
-  const parts = words.flatMap((word) => word.split('/'));
-  const [name = '', type] = parts.toReversed();
-  const isName = NAME.test(name) && parts.length <= 2;
-  if (isName && type === undefined) return name;
-  const kind = kindNamed(type ?? '');
-  if (isName && kind) return { kind, name };
+  if (words.length === 1 && isName(words[0]!)) return words[0];
+  const { type = '', name = '' } = parseOneObject(...words) ?? {};
+  const kind = kindNamed(type);
+  if (kind && isName(name)) return { kind, name };
   const types = KINDS.map((one) => EXPLAINED_KINDS[one].shortNames[0] ?? one.toLowerCase());
   throw new OrdinalError(
     'ORD_WHY_WHAT',
@@ -42,9 +41,8 @@ export async function customResourceOf(
   words: readonly string[],
   open: () => Client,
 ): Promise<WhyOptions['custom']> {
-  const [type, name, ...rest] = words.flatMap((word) => word.split('/'));
-  if (type === undefined || kindNamed(type) || rest.length > 0) return undefined;
-  if (name !== undefined && !NAME.test(name)) return undefined;
+  const { type = words.join('/'), name } = parseOneObject(...words) ?? {};
+  if (!isName(type) || kindNamed(type) || !isName(name ?? type)) return undefined;
   // If the cluster is unreachable, the word is treated as unknown.
   const resource = await (async () => findCustomKind(open(), type))().catch(() => undefined);
   // A single word means a kind only in its plural form, because a StatefulSet may well be called

@@ -1,9 +1,11 @@
 // `ordinal why`: explains what objects are waiting for, once or after every change.
+import { namesResource } from '../../core/client/object-words.ts';
+import { parseOneObject } from '../../core/api/meta/object-arguments.ts';
 import { stringify } from 'yaml';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { isNotFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { namespaces } from '../../core/api/resources.ts';
+import { namespaces,  namespaces  } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
@@ -33,9 +35,9 @@ export interface WhyCommandOptions extends ClusterOptions {
  * everything that is unhealthy is explained.
  */
 export async function why(words: readonly string[], options: WhyCommandOptions): Promise<void> {
-  const asNamespace = /^(?:ns|namespaces?)\/([a-z0-9-]+)$/.exec(words.join('/'))?.[1];
-  if (asNamespace)
-    return await why([], { ...options, namespace: asNamespace, allNamespaces: false });
+  const one = parseOneObject(...words);
+  if (one && namesResource(namespaces, one.type))
+    return await why([], { ...options, namespace: one.name, allNamespaces: false });
   const custom = await customResourceOf(words, () => openCluster(options).client);
   const named = custom ? undefined : parseObjectArgument(words);
   if ((options.to ?? options.toNamespace) !== undefined) return await whyTo(named, options);

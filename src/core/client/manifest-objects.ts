@@ -2,6 +2,7 @@
 import { contentStart, parseJsonSequence } from '../api/meta/json-sequence.ts';
 import { isJsonObject, type Json, type KubernetesObject } from '../api/meta/object.ts';
 import { parseYaml } from '../api/meta/parse-yaml.ts';
+import { splitDocuments } from '../api/meta/yaml-documents.ts';
 import { errorMessage, OrdinalError } from '../base/errors.ts';
 
 /**
@@ -18,7 +19,7 @@ export function objectsOf(
   file: string,
   { generatesNames = false } = {},
 ): KubernetesObject[] {
-  const documents = text.split(/^---(?=\s|$)/m);
+  const documents = splitDocuments(text);
   return documents.flatMap((document, index) => {
     try {
       return valuesOf(document).flatMap((value) => flatten(value, generatesNames));

@@ -1,4 +1,5 @@
-// Parses object arguments in kubectl's syntax: `pod/web-1 pvc/data-web-1`, `node ordinal-1`.
+// Finds the kinds that kubectl's words name, as in `pod/web-1 pvc/data-web-1` or `node ordinal-1`.
+import { parseArguments } from '../api/meta/object-arguments.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
 import { OrdinalError } from '../base/errors.ts';
@@ -13,17 +14,12 @@ export function parseObjectArguments(
   words: readonly string[],
   resources: readonly ResourceDefinition[],
 ): NamedObject[] {
-  const [first = '', ...names] = words;
-  const pairs = first.includes('/')
-    ? words.map((word) => word.split('/'))
-    : names.map((name) => [first, name]);
-  if (words.length > 0 && pairs.length === 0) throw unknown(first, resources);
-  return pairs.map(([type = '', name = '', ...rest]) => {
+  const parsed = words.length === 0 ? [] : parseArguments(words);
+  if (typeof parsed === 'string') throw unknown(words.join(' '), resources);
+  return parsed.map(({ type, name }) => {
     const resource = resources.find((definition) => namesResource(definition, type.toLowerCase()));
-    if (resource && name !== '' && rest.length === 0 && !name.includes('/')) {
-      return { resource, name };
-    }
-    throw unknown([type, name, ...rest].join('/'), resources);
+    if (resource && name !== undefined) return { resource, name };
+    throw unknown(name === undefined ? type : `${type}/${name}`, resources);
   });
 }
 

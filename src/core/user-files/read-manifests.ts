@@ -3,6 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
 import type { KubernetesObject } from '../api/meta/object.ts';
+import { numberedDocuments } from '../api/meta/yaml-documents.ts';
 import { errorMessage } from '../base/errors.ts';
 import { isInlineContent } from '../base/given-text.ts';
 import { objectsOf } from '../client/manifest-objects.ts';
@@ -46,11 +47,9 @@ function parsed(text: string, name: string): ManifestFile {
   } catch (error) {
     if (/\bline \d/.test(errorMessage(error))) throw error;
     // Fails again at the faulty document, this time with the line at which that starts.
-    let line = 1;
-    for (const document of text.split(/^---(?=\s|$)/m)) {
+    for (const { text: document, line } of numberedDocuments(text)) {
       const start = document.split('\n').findIndex((candidate) => /^\s*[^\s#]/.test(candidate));
       objectsOf(document, `${name}:${line + Math.max(start, 0)}`);
-      line += document.split('\n').length - 1;
     }
     throw error;
   }

@@ -1,10 +1,10 @@
 // Finds the line of a manifest that an error of the API server is about.
-import { isMap, isScalar, isSeq, LineCounter, parseAllDocuments, type Node } from 'yaml';
 import { isBuiltIn } from '../../core/api/meta/built-in.ts';
 import { DecodeError, type ValuePath } from '../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../core/api/meta/decode.ts';
-import { nameOf, type JsonObject, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { type JsonObject, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { builtinTypes } from '../../core/api/meta/type-model.ts';
+import { fieldLocation, writtenObjectsIn } from '../lint/plan/manifest-lines.ts';
 
 /**
  * The line of the field that `problem` names. If the manifest lacks that field, it is the line of
@@ -15,41 +15,18 @@ export function manifestLineOfProblem(
   manifest: KubernetesObject,
   problem: string,
 ): number {
-  const lineCounter = new LineCounter();
-  const roots = parseAllDocuments(text, { lineCounter, uniqueKeys: false }).flatMap(
-    ({ contents }): unknown[] => {
-      const items = isMap(contents) ? contents.get('items') : undefined;
-      return isSeq(items) ? items.items : [contents];
-    },
-  );
-  const isMeant = (candidate: unknown) =>
-    isMap(candidate) &&
-    candidate.get('kind') === manifest.kind &&
-    candidate.getIn(['metadata', 'name']) === nameOf(manifest) &&
-    (candidate.getIn(['metadata', 'namespace']) ?? '') === (manifest.metadata.namespace ?? '');
-  let value = roots.find(isMeant);
-  let found = value;
-  for (const segment of undecodablePath(manifest) ?? pathIn(problem)) {
-    const child = childOf(value, segment);
-    if (!child) break;
-    ({ value, start: found } = child);
-  }
-  return Math.max(lineCounter.linePos((found as Node | undefined)?.range?.[0] ?? 0).line, 1);
+  const path = presentPart(undecodablePath(manifest) ?? pathIn(problem), manifest);
+  return fieldLocation({ object: manifest, path }, writtenObjectsIn({ path: '', text }))?.line ?? 1;
 }
 
-/** A list item is named by its position or by its name. */
-function childOf(parent: unknown, segment: ValuePath[number]) {
-  if (isMap(parent)) {
-    const pair = parent.items.find(
-      ({ key }) => isScalar(key) && String(key.value) === String(segment),
-    );
-    return pair && { start: pair.key, value: pair.value };
-  }
-  if (!isSeq(parent)) return undefined;
-  const isNamed = (item: unknown) =>
-    isMap(item) && (item.get('name') ?? item.getIn(['metadata', 'name'])) === segment;
-  const item = parent.items.find(isNamed) ?? parent.items[Number(segment)];
-  return item === undefined ? undefined : { start: item, value: item };
+/** As much of the path as the value has. A list item is named by its position or by its name. */
+function presentPart([segment, ...rest]: ValuePath, value: unknown): ValuePath {
+  if (segment === undefined || typeof value !== 'object' || value === null) return [];
+  const isNamed = (item?: { name?: string; metadata?: { name?: string } }) =>
+    (item?.name ?? item?.metadata?.name) === segment;
+  const named = Array.isArray(value) ? value.findIndex(isNamed) : undefined;
+  const key = named === undefined ? segment : named < 0 ? Number(segment) : named;
+  return Object.hasOwn(value, key) ? [key, ...presentPart(rest, Reflect.get(value, key))] : [];
 }
 
 /** The server's message for a value of the wrong type does not say which list item has it. */

@@ -5,6 +5,7 @@ import type {
   Pod,
   StatefulSet,
 } from '../../core/api/generated/types.ts';
+import { parseOneObject } from '../../core/api/meta/object-arguments.ts';
 import { isTerminating, nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -86,8 +87,8 @@ export class LessonObjects {
 
   /** Resolves a target such as `statefulset/db` to its API resource and name. */
   find(target: string) {
-    const [type = '', name = ''] = target.split('/');
-    const resource = RESOURCES.find((definition) => namesResource(definition, type.toLowerCase()));
+    const { type = '', name = '' } = parseOneObject(target) ?? {};
+    const resource = RESOURCES.find((definition) => namesResource(definition, type));
     assert(resource !== undefined, `the lesson has no ${type}`);
     return { objects: this.cluster.client.resource(resource), name: { name, namespace } };
   }

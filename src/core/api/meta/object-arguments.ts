@@ -24,6 +24,15 @@ export function parseArguments(words: readonly string[]): ObjectArgument[] | str
   return wrong ? `"${wrong.name}" is not the name of an object` : parsed;
 }
 
+/** Undefined unless the words name exactly one object, as `TYPE/NAME` or `TYPE NAME`. */
+export function parseOneObject(...words: readonly string[]): Required<ObjectArgument> | undefined {
+  const parsed = parseArguments(words);
+  const [first, second] = typeof parsed === 'string' ? [] : parsed;
+  return first?.name === undefined || second
+    ? undefined
+    : { type: first.type.toLowerCase(), name: first.name };
+}
+
 export const isObjectName = (name: string) => !/^\.{0,2}$|[/%]/.test(name);
 
 function splitAtSlash(word: string): ObjectArgument {

@@ -1,4 +1,5 @@
 // A set as it is named on the command line.
+import { parseOneObject } from '../../../core/api/meta/object-arguments.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -12,9 +13,11 @@ import type { SetName } from '../format/plan/subject.ts';
 export type { SetName };
 
 function splitSetWord(word: string) {
-  const match = /^(?:([a-z][a-z0-9-]*)(\.[a-z0-9.-]+)?\/)?([a-z0-9][a-z0-9.-]*)$/.exec(word);
-  const [, type = 'sts', group = '', name = ''] = match ?? [];
-  return { type, group, name };
+  const { type: typed = 'sts', name = word } = parseOneObject(word) ?? {};
+  const [type = '', ...group] = typed.split('.');
+  // A name becomes a part of a backup's name.
+  const isValid = /^[a-z0-9][a-z0-9.-]*$/.test(name);
+  return { type, group: ['', ...group].join('.'), name: isValid ? name : '' };
 }
 
 function parseSetName(word: string, namespace: string): SetName | undefined {
@@ -65,7 +68,8 @@ export const parseBuiltInSubject = (word: string, namespace: string) =>
 
 /** Undefined for a set or an operator's object. */
 export function parseNonSetSubject(word: string, namespace: string): SetName | undefined {
-  const [, type = '', name = ''] = /^([a-z]+)(?:\.apps)?\/([a-z0-9][a-z0-9.-]*)$/.exec(word) ?? [];
+  const { type, group, name } = splitSetWord(word);
+  if (name === '' || !['', '.apps'].includes(group)) return undefined;
   const [kind] = Object.entries(OTHER_SUBJECTS).find(([, words]) => words.includes(type)) ?? [];
   if (kind === undefined) return undefined;
   return { kind, namespace: kind === 'Namespace' ? name : namespace, name };

@@ -1,5 +1,6 @@
 // Finds a backup and reads it. Every file is checked against its digest.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { splitDocuments } from '../../../core/api/meta/yaml-documents.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { type Warn } from '../../../core/base/pure/warning.ts';
@@ -198,7 +199,7 @@ async function* readAhead(files: readonly string[], read: (file: string) => Prom
 function parseObjects(text: string, name: string): KubernetesObject[] {
   const objects: KubernetesObject[] = [];
   let lengthLeft = 2 * text.length + DOCUMENT_LENGTH_MAX;
-  for (const document of text.split(/^---(?=\s|$)/m)) {
+  for (const document of splitDocuments(text)) {
     if (document.length > DOCUMENT_LENGTH_MAX)
       throw damagedBackupError(name, OBJECTS_FILE, 'has an object of more than 16 MiB');
     const found = objectsOf(document, `${name}/${OBJECTS_FILE}`);

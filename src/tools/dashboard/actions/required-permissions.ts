@@ -1,4 +1,5 @@
 // The permissions that an action needs. The API server is asked whether the user has them.
+import { parseOneObject } from '../../../core/api/meta/object-arguments.ts';
 import type { ResourceAttributes } from '../../../core/api/generated/types.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
@@ -86,7 +87,7 @@ export function permissionsForAdvice(
   resources: readonly ResourceDefinition[],
 ): RequiredPermission[] {
   const type = ADVISED[args[0] ?? ''];
-  const [word = '', name = ''] = args.find((arg) => arg.includes('/'))?.split('/') ?? [];
+  const { type: word = '', name = '' } = args.map((arg) => parseOneObject(arg)).find(Boolean) ?? {};
   const resource = resources.find((definition) => namesResource(definition, word));
   const namespace = args.includes('-n') ? (args[args.indexOf('-n') + 1] ?? '') : '';
   if (!type || !resource) return [];

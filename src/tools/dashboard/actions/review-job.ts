@@ -1,5 +1,6 @@
 // Passes the commands of a button through the reviews of `apply`, `scale`, `delete` and
 // `restore`.
+import { parseOneObject } from '../../../core/api/meta/object-arguments.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -142,7 +143,7 @@ function optionOf({ args }: Invocation, name: string): string | undefined {
 function objectsOf(command: Invocation, { cache }: ClusterState): KubernetesObject[] {
   const namespace = optionOf(command, '-n') ?? '';
   return command.args.flatMap((word) => {
-    const [type = '', name = ''] = word.split('/');
+    const { type = '', name = '' } = parseOneObject(word) ?? {};
     const { kind } =
       cache.all.find(({ resource }) => namesResource(resource, type))?.resource ?? {};
     return (kind && cache.find({ kind, namespace, name })) || [];

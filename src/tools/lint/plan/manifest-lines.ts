@@ -1,74 +1,143 @@
-// Finds the line at which a field of an object is written. It goes by the indentation, because the
-// file may be a template or a patch, and no valid manifest.
+// Finds the line at which an object or a field is written. It goes by the text and its indentation,
+// because the file may be a template or a patch, and no valid manifest.
 import type { ValuePath } from '../../../core/api/meta/decode-context.ts';
-import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { numberedDocuments } from '../../../core/api/meta/yaml-documents.ts';
+import { append } from '../../../core/base/pure/lists.ts';
 import type { SourceLocation, SourceFile } from './repository/rendered-application.ts';
+
+/** A document, or an item of a List. `line` is that of its kind. */
+export interface WrittenObject extends SourceLocation {
+  /** These three are empty if they are not written. The names may have variables. */
+  readonly kind: string;
+  readonly name: string;
+  readonly namespace: string;
+  readonly text: string;
+  readonly lines: readonly [first: number, last: number];
+}
 
 export interface WrittenField {
   readonly object: KubernetesObject;
   readonly path: ValuePath;
 }
 
-/**
- * Returns the file and line at which the field is written. Undefined if none of the documents that
- * may define the object has the field.
- */
-export function fieldLocation(
-  { object, path }: WrittenField,
-  files: readonly SourceFile[],
-): SourceLocation | undefined {
-  const candidates = files.flatMap(({ path: file, text }) => {
-    let nextLine = 1;
-    return text.split(/^---(?=\s|$)/m).flatMap((document) => {
-      const lines = document.split('\n');
-      const firstLine = nextLine;
-      nextLine += lines.length - 1;
-      const fit = fitOf(document, object);
-      const index = fit < 0 ? -1 : indexOfPath(lines, path);
-      return index < 0 ? [] : { fit, place: { file, line: firstLine + index } };
+const KIND = [/^(?:\{.{0,80}?)?"?kind"?: *["']?(\w+)/m, /^ +"?kind"?: *["']?(\w+)/m];
+const VARIABLE = /\$\{.*?\}|\{\{.*?\}\}|^\*\w+$/;
+const valueAt = (key: string) =>
+  new RegExp(
+    String.raw`(?:^|[{,])[ \t]*"?${key}"?: *(?:&\S+ +)?((?:\$\{.*?\}|\{\{.*?\}\}|[^,}#\n])*)`,
+    'm',
+  );
+const [NAME, NAMESPACE] = [valueAt('name'), valueAt('namespace')];
+
+export function writtenObjectsIn({ path: file, text: whole }: SourceFile): WrittenObject[] {
+  return numberedDocuments(whole)
+    .flatMap(itemsOf)
+    .map(({ text, line }) => {
+      const kind = KIND[0]!.exec(text) ?? KIND[1]!.exec(text);
+      const linesUpTo = (end?: number) => line + text.slice(0, end).split('\n').length - 1;
+      const metadata = text.slice(text.search(/\bmetadata"?:/));
+      const [name = '', namespace = ''] = [NAME, NAMESPACE].map((pattern) =>
+        pattern.exec(metadata)?.[1]?.replaceAll(/["']/g, '').trim(),
+      );
+      const place = {
+        file,
+        line: linesUpTo(kind?.index ?? 0),
+        lines: [line, linesUpTo()] as const,
+      };
+      return { ...place, kind: kind?.[1] ?? '', name, namespace, text };
     });
-  });
-  return candidates.toSorted((left, right) => right.fit - left.fit)[0]?.place;
 }
 
-/**
- * Scores how well a document matches the object, by the length of the part of its name that the
- * document has. Negative if the document describes another object.
- */
-function fitOf(document: string, object: KubernetesObject): number {
-  const kinds = Array.from(document.matchAll(/\bkind"?: *["']?(\w+)/g), ([, kind]) => kind);
-  if (!kinds.includes(object.kind)) return -1;
-  const metadata = document.slice(document.search(/\bmetadata"?:/));
-  const [, name = ''] = /[\s{,]"?name"?: *(?:&\S+ +)?["']?([\w.-]*)/.exec(metadata) ?? [];
-  return nameOf(object).includes(name) ? name.length : -1;
+/** The items of a List, without their indentation, or else the document itself. */
+function itemsOf(document: { text: string; line: number }) {
+  if (!/^\s*"?kind"?: *["']?\w*List\b/m.test(document.text)) return [document];
+  const lines = document.text.split('\n');
+  const paths = pathsOf(lines);
+  const items = new Map<unknown, number[]>();
+  for (const [index, [key, position]] of paths.entries())
+    if (key === 'items' && typeof position === 'number') append(items, position, index);
+  if (items.size === 0) return [document];
+  return [...items.values()].map((indexes) => {
+    const indent = /^ *(- *)?/.exec(lines[indexes[0]!]!)![0].length;
+    const text = indexes.map((index) => lines[index]!.slice(indent)).join('\n');
+    return { text, line: document.line + indexes[0]! };
+  });
+}
+
+/** The best match first. kustomize may add to a name, and set another namespace. */
+function byFit(object: KubernetesObject, written: readonly WrittenObject[]): WrittenObject[] {
+  const namespace = namespaceOf(object);
+  const scored = written.flatMap((one) => {
+    const literals = one.name.split(VARIABLE);
+    if (!literals.every((part) => nameOf(object).includes(part))) return [];
+    // Several folders may have an object of that name, each for its own namespace.
+    const isInFolder = one.file
+      .split('/')
+      .slice(0, -1)
+      .some((folder) => namespace.includes(folder));
+    const nearness = one.namespace === namespace ? 0.5 : isInFolder ? 0.25 : 0;
+    return { one, score: literals.join('').length + nearness };
+  });
+  return scored.toSorted((left, right) => right.score - left.score).map(({ one }) => one);
+}
+
+export const objectLocation = (
+  object: KubernetesObject,
+  written: readonly WrittenObject[],
+): WrittenObject | undefined =>
+  byFit(
+    object,
+    written.filter(({ kind }) => kind === object.kind),
+  )[0];
+
+/** Undefined if none of the documents that may define or patch the object has the field. */
+export function fieldLocation(
+  { object, path }: WrittenField,
+  written: readonly WrittenObject[],
+): SourceLocation | undefined {
+  const namesKind = ({ text }: WrittenObject) =>
+    [...text.matchAll(/\bkind"?: *["']?(\w+)/g)].some(([, kind]) => kind === object.kind);
+  for (const { file, text, lines } of byFit(object, written.filter(namesKind))) {
+    const index = indexOfPath(text.split('\n'), path);
+    if (index >= 0) return { file, line: lines[0] + index };
+  }
+  return undefined;
 }
 
 function indexOfPath(lines: readonly string[], path: ValuePath): number {
   const search = (key: string, from: number) =>
     lines.findIndex((line, index) => index >= from && keysIn(line).includes(key));
-  const { index, depth } = deepestBlock(lines, path);
+  let deepest = {
+    index: Math.max(
+      lines.findIndex((line) => /^\s*[^\s#]/.test(line)),
+      0,
+    ),
+    depth: 0,
+  };
+  for (const [index, open] of pathsOf(lines).entries()) {
+    const leaves = open.findIndex((key, level) => key !== path[level]);
+    const depth = leaves < 0 ? open.length : leaves;
+    if (depth > deepest.depth) deepest = { index, depth };
+  }
   // The remaining keys are searched by name only, because they may be in flow style, and list
   // positions in a patch may differ.
   const found = path
-    .slice(depth)
+    .slice(deepest.depth)
     .filter((key) => typeof key === 'string')
-    .reduce((from, key) => (from < 0 ? from : search(key, from)), index);
+    .reduce((from, key) => (from < 0 ? from : search(key, from)), deepest.index);
   return found < 0 ? search(String(path.at(-1)), 0) : found;
 }
 
 const keysIn = (line: string): string[] =>
   line.replace(/(^|\s)#.*/, '').match(/(?<![\w./-])[\w./-]+(?=["']? ?:)/g) ?? [];
 
-/**
- * Follows the path through block-style YAML as far as possible. Returns the line that it reaches,
- * and the number of path segments that matched.
- */
-function deepestBlock(lines: readonly string[], path: ValuePath) {
-  let deepest = { index: 0, depth: 0 };
+/** The path to each line of block-style YAML or of indented JSON. */
+function pathsOf(lines: readonly string[]): ValuePath[] {
   let open: { column: number; key: string | number }[] = [];
-  for (const [index, line] of lines.entries()) {
+  return lines.map((line) => {
     const [, indent = '', dash = '', key] =
-      /^( *)(-(?:\s+|$))?(?:["']?([\w./-]+)["']? ?:)?/.exec(line) ?? [];
+      /^([ \t]*)(-(?:\s+|$)|(?<=\s)\{\s*$)?(?:["']?([\w./-]+)["']? ?:)?/.exec(line) ?? [];
     if (dash !== '') {
       // A list item may have the same indentation as its parent key, so it counts as half a column
       // deeper.
@@ -80,9 +149,6 @@ function deepestBlock(lines: readonly string[], path: ValuePath) {
       const column = indent.length + dash.length;
       open = [...open.filter((parent) => parent.column < column), { column, key }];
     }
-    const leaves = open.findIndex((parent, level) => parent.key !== path[level]);
-    const depth = leaves < 0 ? open.length : leaves;
-    if (depth > deepest.depth) deepest = { index, depth };
-  }
-  return deepest;
+    return open.map((parent) => parent.key);
+  });
 }

@@ -1,4 +1,5 @@
 // Finds the passwords, tokens and keys among the values of a chart, so that reports can hide them.
+import { splitDocuments } from '../../../core/api/meta/yaml-documents.ts';
 import { readUserFile, readYamlMapping } from '../../../core/user-files/user-file.ts';
 import { canBeHidden, secretsInValues } from '../../catalog/plan/hide-secrets.ts';
 import type { ApplicationSource } from './application-source.ts';
@@ -14,9 +15,9 @@ export function secretTextsOf(source: ApplicationSource): string[] {
     .filter((path) => !isUrl(path))
     .map(valuesFile)
     .flatMap((file) =>
-      readUserFile(file)
-        .split(/^---(?=\s|$)/m)
-        .flatMap((document) => secretsInValues(readYamlMapping(file, document))),
+      splitDocuments(readUserFile(file)).flatMap((document) =>
+        secretsInValues(readYamlMapping(file, document)),
+      ),
     );
   const settings = [...source.set, ...(source.setString ?? [])];
   return [...new Set([...inFiles, ...secretsInSettings(settings)])]

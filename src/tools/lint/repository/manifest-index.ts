@@ -1,6 +1,7 @@
 // Knows which files of a revision have objects of which kinds. Files are read only on demand.
 import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
+import { splitDocuments } from '../../../core/api/meta/yaml-documents.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { buildError } from '../render/application-source.ts';
 import { cached, listAt, once, orElse, textAt } from './fields.ts';
@@ -25,7 +26,7 @@ export const groupOf = ({ apiVersion }: KubernetesObject) => apiVersion.split('/
 
 export function documentsIn(text: string, file: string): Json[] {
   try {
-    return text.split(/^---(?=\s|$)/m).map((document) => parseYaml(document).value);
+    return splitDocuments(text).map((document) => parseYaml(document).value);
   } catch (error) {
     throw buildError(`${file}: ${errorMessage(error)}`);
   }

@@ -1,6 +1,7 @@
 // Detects applications that only seem to be missing from a revision, because their declaration
 // cannot be read there.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { splitDocuments } from '../../../core/api/meta/yaml-documents.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { buildError } from '../render/application-source.ts';
 import { jsonValueAt, orElse } from './fields.ts';
@@ -58,7 +59,7 @@ function hasGarbled(file: string, declaration: KubernetesObject, { index }: Revi
   if (!source || !isManifestName(file) || /(^|\/)templates\//.test(file)) return false;
   const text = index.readText(file);
   if (!text.includes(nameOf(declaration))) return false;
-  return text.split(/^---(?=\s|$)/m).some((document) => {
+  return splitDocuments(text).some((document) => {
     const words = new Set(document.replaceAll(/(^|\s)#.*/gm, '').match(/[\w.-]+/g));
     const isAlike =
       [nameOf(declaration), 'metadata', 'spec'].every((word) => words.has(word)) &&

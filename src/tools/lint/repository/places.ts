@@ -1,6 +1,7 @@
 // Where an application is written, and which files the report may point to.
 import { posix } from 'node:path';
 import { nameOf } from '../../../core/api/meta/object.ts';
+import { objectLocation, writtenObjectsIn } from '../plan/manifest-lines.ts';
 import type { SourceLocation, SourceFile } from '../plan/repository/rendered-application.ts';
 import { mappingAt, mappingsAt, textAt } from './fields.ts';
 import { isWithin } from './git/file-tree.ts';
@@ -13,32 +14,20 @@ import type { Revision } from './revision.ts';
  */
 const OWN_FILES_MAX = 60;
 
-const documentsOf = (text: string) => text.split(/^(?=---(?:\s|$))/m);
-
 export function sourceLocationOf(node: ApplicationNode, revision: Revision): SourceLocation {
   const { application, parent, root } = node;
   const written = application.generator ?? application.declaration;
   if (!written) return { file: application.reads?.[0] ?? root.file, line: 1 };
   const { index } = revision;
   const files = parent?.application.inputs ?? [root.file];
-  const isOfKind = (text: string) =>
-    text.includes(`\nkind: ${written.kind}\n`) || text.startsWith(`kind: ${written.kind}\n`);
-  const isNamed = (text: string) =>
-    text.match(/(?<=^(?: {1,4}|metadata: *\{ *)name: *(&\w+ +)?["']?)[\w.-]+/m)?.[0] ===
-    nameOf(written);
-  const found = files.flatMap((file) => {
-    const text = /\.(ya?ml|tpl)$/.test(file) ? index.readText(file).replaceAll('\r', '') : '';
-    if (!text.includes(written.apiVersion) || !isOfKind(text)) return [];
-    const documents = documentsOf(text);
-    return documents.flatMap((document, position) => {
-      if (!isOfKind(document) || !document.includes(written.apiVersion)) return [];
-      const before =
-        documents.slice(0, position).join('') + document.slice(0, document.search(/^kind:/m));
-      return { file, line: before.split('\n').length, isNamed: isNamed(document) };
-    });
-  });
-  const { file, line } = found.find((place) => place.isNamed) ??
-    found[0] ?? { file: files[0] ?? root.file, line: 1 };
+  const ofKind = files
+    .filter((path) => /\.(ya?ml|tpl)$/.test(path))
+    .map((path) => ({ path, text: index.readText(path) }))
+    .filter(({ text }) => text.includes(written.apiVersion) && text.includes(written.kind))
+    .flatMap(writtenObjectsIn)
+    .filter(({ kind, text }) => kind === written.kind && text.includes(written.apiVersion));
+  const { file, line } = objectLocation(written, ofKind) ??
+    ofKind[0] ?? { file: files[0] ?? root.file, line: 1 };
   return { file: revision.tree.realPath(file) ?? file, line };
 }
 

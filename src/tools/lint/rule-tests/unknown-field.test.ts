@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { lintObjects } from '../lint-objects.ts';
 import { claim, deployment, mountAt, object, set } from '../manifests.fixture.ts';
-import { fieldLocation } from '../plan/manifest-lines.ts';
+import { writtenObjectsIn, fieldLocation } from '../plan/manifest-lines.ts';
 
 const found = (one: KubernetesObject, renders = {}) =>
   lintObjects({ current: [one], ...renders })
@@ -73,5 +73,7 @@ test.each([
   [['spec', 'absent'], undefined],
 ])('fieldLocation() finds the field %j at line %s', (path, line) => {
   const files = [{ path: 'pod.yaml', text: TEXT }];
-  expect(fieldLocation({ object: object('v1 Pod', 'db'), path }, files)?.line).toBe(line);
+  expect(
+    fieldLocation({ object: object('v1 Pod', 'db'), path }, files.flatMap(writtenObjectsIn))?.line,
+  ).toBe(line);
 });

@@ -1,5 +1,6 @@
 // Decides whether the word after the source names one object, such as `ingress/front`, or an
 // application with its volumes.
+import { parseOneObject } from '../../../../core/api/meta/object-arguments.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { resourcesNamed } from '../../../../core/client/object-words.ts';
@@ -34,9 +35,8 @@ export async function resolveSubject(
   options: RestoreOptions,
 ): Promise<NamedSubject> {
   const { client, namespace } = cluster;
-  const [, given, name] = /^([^/]+)\/([^/]+)$/.exec(options.set ?? '') ?? [];
-  if (!given || !name) return { options };
-  const type = given.toLowerCase();
+  const { type, name } = parseOneObject(options.set ?? '') ?? {};
+  if (!type || !name) return { options };
   const asApplication = (word: string) => ({ options: { ...options, set: `${word}/${name}` } });
   if (parseBuiltInSubject(`${type}/${name}`, namespace)) return asApplication(type);
   const location = await openLocation(

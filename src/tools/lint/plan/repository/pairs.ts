@@ -5,7 +5,7 @@ import { append } from '../../../../core/base/pure/lists.ts';
 import { operatedStoreOf } from '../../../catalog/plan/operated-store.ts';
 import { applicationOf } from '../application.ts';
 import { invalidManifest } from '../invalid-manifest.ts';
-import { fieldLocation } from '../manifest-lines.ts';
+import { writtenObjectsIn, fieldLocation } from '../manifest-lines.ts';
 import { identityOf } from '../object-names.ts';
 import type { RenderedApplication, ApplicationsByRevision } from './rendered-application.ts';
 import { withoutUnreadableFields } from './unknown-values.ts';
@@ -115,7 +115,7 @@ function invalidObject(application: RenderedApplication, other?: RenderedApplica
     .filter(([object]) => !isUnchanged(object));
   if (!found) return undefined;
   const invalid = invalidManifest(...found);
-  const place = fieldLocation(invalid, application.files?.() ?? []);
+  const place = fieldLocation(invalid, (application.files?.() ?? []).flatMap(writtenObjectsIn));
   return place ? `${invalid.message} (${place.file}:${place.line})` : invalid.message;
 }
 

@@ -1,25 +1,14 @@
 // Finds the line of the repository that causes a finding, and the line at which its object is
 // written. Renders do not record either, so both are searched for by their text.
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
-import {
-  isJsonObject,
-  nameOf,
-  namespaceOf,
-  type KubernetesObject,
-} from '../../../../core/api/meta/object.ts';
-import { fieldLocation } from '../manifest-lines.ts';
+import { isJsonObject, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { objectLocation, writtenObjectsIn, fieldLocation } from '../manifest-lines.ts';
 import { RULE_TRAITS } from '../rule-traits.ts';
 import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
 import { manifestsOf, type FindingContext } from './finding-context.ts';
 import type { RenderedApplicationPair } from './pairs.ts';
 import type { Removal } from './removals.ts';
-import type { SourceLocation, RenderedApplication, SourceFile } from './rendered-application.ts';
-
-interface Document extends SourceLocation {
-  readonly kind: string;
-  readonly name: string;
-  readonly lines: readonly [first: number, last: number];
-}
+import type { SourceLocation, RenderedApplication } from './rendered-application.ts';
 
 function cached<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const values = new WeakMap<Key, Value>();
@@ -31,29 +20,12 @@ function cached<Key extends object, Value>(compute: (key: Key) => Value): (key: 
 }
 
 export const filesOf = cached((application: RenderedApplication) => application.files?.() ?? []);
-const documentsOf = cached((application: RenderedApplication) =>
-  filesOf(application).flatMap(documentsIn),
+const writtenIn = cached((application: RenderedApplication) =>
+  filesOf(application).flatMap(writtenObjectsIn),
 );
 export const changesOf = cached(({ old, next }: RenderedApplicationPair) =>
   changedLines(old ? filesOf(old) : [], next ? filesOf(next) : []),
 );
-
-function documentsIn({ path: file, text }: SourceFile): Document[] {
-  let first = 1;
-  return text.split(/^---(?=\s|$)/m).flatMap((part) => {
-    const start = first;
-    first += linesOf(part).length - 1;
-    const kind =
-      /^(?:\{.{0,80}?)?"?kind"?: *["']?(\w+)/m.exec(part) ?? /^ +"kind": *"(\w+)/m.exec(part);
-    const metadata = part.slice(part.search(/\bmetadata"?:/));
-    const name =
-      /(?:^|[{,])[ \t]*"?name"?: *(?:&\S+ +)?((?:\$\{.*?\}|\{\{.*?\}\}|[^,}#\n])*)/m.exec(metadata);
-    if (!kind?.[1]) return [];
-    const line = start + linesOf(part.slice(0, kind.index)).length - 1;
-    const written = name?.[1]?.replaceAll(/["']/g, '').trim() ?? '';
-    return { file, line, kind: kind[1], name: written, lines: [start, first] as const };
-  });
-}
 
 const foldersOf = ({ file }: SourceLocation) => file.split('/').slice(0, -1);
 
@@ -65,21 +37,10 @@ const nearness = (place: SourceLocation, other: SourceLocation | undefined) =>
   other ? foldersOf(place).filter((name) => foldersOf(other).includes(name)).length : 0;
 
 /** The document with the object, whose name may have variables or get a prefix from kustomize. */
-export function documentOf(object: KubernetesObject, application: RenderedApplication | undefined) {
-  const scored = (application ? documentsOf(application) : [])
-    .filter(({ kind }) => kind === object.kind)
-    .map((document) => {
-      const literals = document.name.split(/\$\{.*?\}|\{\{.*?\}\}|^\*\w+$/);
-      const fits = literals.every((part) => nameOf(object).includes(part));
-      // Several folders may have an object of that name, each for its own namespace.
-      const isOfNamespace = foldersOf(document).some((folder) =>
-        namespaceOf(object).includes(folder),
-      );
-      return { document, score: fits ? literals.join('').length + +isOfNamespace / 2 : -1 };
-    });
-  const [best] = scored.toSorted((left, right) => right.score - left.score);
-  return best && best.score >= 0 ? best.document : undefined;
-}
+export const documentOf = (
+  object: KubernetesObject,
+  application: RenderedApplication | undefined,
+) => application && objectLocation(object, writtenIn(application));
 
 /** The line that sets an annotation for all objects, and so overwrites the object's own value. */
 export function commonAnnotationOf(key: string, application: RenderedApplication) {
@@ -230,7 +191,7 @@ function endingPlace(
 export function causeLocationOf(found: FindingContext): SourceLocation | undefined {
   const { pair, finding, removal } = found;
   const { object, path } = finding;
-  const ofField = path && fieldLocation({ object, path }, filesOf(pair.application));
+  const ofField = path && fieldLocation({ object, path }, writtenIn(pair.application));
   if (ofField) return ofField;
   const ended = removal?.reason.is === 'ended' ? rootRemovalOf(removal).pair : undefined;
   const own = documentOf(finding.object, pair.application);

@@ -5,6 +5,7 @@ import {
   type Json,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { splitDocuments } from '../../../../core/api/meta/yaml-documents.ts';
 import { buildError } from '../../render/application-source.ts';
 import { mappingAt, textAt } from '../fields.ts';
 import { documentsIn, objectsAmong } from '../manifest-index.ts';
@@ -32,7 +33,7 @@ export function manifestsInFile(text: string, file: string): KubernetesObject[] 
 
 function beginsWithObject(text: string, file: string): boolean {
   try {
-    for (const part of text.split(/^(?=---(?:\s|$))/m)) {
+    for (const part of splitDocuments(text)) {
       const document = documentsIn(part, file).find((candidate) => candidate !== null);
       if (document !== undefined) return hasKind(document);
     }
