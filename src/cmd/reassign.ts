@@ -1,10 +1,10 @@
 // `ordinal reassign`: gives the volume of a PVC to a new PVC, and prints each step.
-import { persistentVolumes } from '../core/api/resources.ts';
-import { namesResource } from '../core/client/object-words.ts';
-import { parseOneObject } from '../core/api/meta/object-arguments.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
+import { parseOneObject } from '../core/api/meta/object-arguments.ts';
+import { persistentVolumes } from '../core/api/resources.ts';
 import { systemClock } from '../core/base/clock.ts';
 import { OrdinalError } from '../core/base/errors.ts';
+import { namesResource } from '../core/client/object-words.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { claimNameOf, reassignVolume } from '../tools/reassign/reassign-volume.ts';
 import { announceChange } from './chosen-cluster.ts';

@@ -1,16 +1,16 @@
 // `ordinal why`: explains what objects are waiting for, once or after every change.
-import { namesResource } from '../../core/client/object-words.ts';
-import { parseOneObject } from '../../core/api/meta/object-arguments.ts';
 import { stringify } from 'yaml';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
+import { parseOneObject } from '../../core/api/meta/object-arguments.ts';
 import { isNotFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { namespaces,  namespaces  } from '../../core/api/resources.ts';
+import { namespaces } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
 import { columnsOf } from '../../core/base/wrap-text.ts';
 import type { Client } from '../../core/client/client.ts';
+import { namesResource } from '../../core/client/object-words.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { explanationText } from '../../tools/explain/explanation-text.ts';
 import { EXPLAINED_KINDS } from '../../tools/explain/plan/explain-any.ts';

@@ -1,5 +1,4 @@
 // `ordinal status`: is a server running on the data directory, and what does it hold?
-import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { findObjectsWithFaults, formatTarget } from '../../cluster/faults/inject-faults.ts';
 import { readContainerRecord } from '../../cluster/host/container/container-record.ts';
@@ -122,11 +121,8 @@ async function hasFullDisk(path: string): Promise<boolean> {
 }
 
 async function countObjects({ kubeconfig, root }: DataDirectory, record: ServerRecord) {
-  // Prefers the data directory's kubeconfig, which has only this cluster. An early build did not
-  // always write it.
-  const path = existsSync(kubeconfig) ? kubeconfig : record.kubeconfig;
   const transport = createHttpTransport({
-    ...loadKubeconfig({ path }),
+    ...loadKubeconfig({ path: kubeconfig }),
     userAgent: 'ordinal-status',
     clock: systemClock,
     logger: silentLogger,

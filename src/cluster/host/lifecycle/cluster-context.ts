@@ -40,8 +40,7 @@ export function preloadKubeconfigModule(options: ContextOptions): void {
  */
 export async function installContext(options: ContextOptions): Promise<AddedContext | undefined> {
   const { directory, kubeconfig } = options;
-  // A server of an early build may have no kubeconfig in its data directory.
-  if (!hasContextToPlace(options) || !existsSync(directory.kubeconfig)) return undefined;
+  if (!hasContextToPlace(options)) return undefined;
   const { addContext, userKubeconfigs } = await import('../kubeconfig/user-kubeconfig.ts');
   if (kubeconfig !== undefined) {
     return await addContext({ directory, files: [kubeconfig], makesFolder: false });
