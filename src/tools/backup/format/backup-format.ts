@@ -29,21 +29,11 @@ export const HOLD_RELEASED_FILE = 'released.json';
 export const RELEASED_NAMESPACES_FILE = 'released-namespaces.txt';
 export const AMENDED_FILES = [VERIFICATION_FILE, HOLD_RELEASED_FILE, RELEASED_NAMESPACES_FILE];
 
-export const FORMAT = 1;
-/** The format of a backup with raw block volumes, which earlier versions would restore as empty. */
-export const RAW_FORMAT = 2;
-/**
- * The format version of backups whose objects and volumes are encrypted, in files with the suffix
- * `ENCRYPTED`.
- */
-export const ENCRYPTED_FORMAT = 3;
-/**
- * The format of replaced data, and of the backup of a Helm release or a namespace. Earlier versions
- * must refuse it: they would restore replaced data as the latest backup, and only part of a release
- * or a namespace. Such a backup is encrypted if it has recipients.
- */
-export const EXTENDED_FORMAT = 4;
-export const FORMATS = [FORMAT, RAW_FORMAT, ENCRYPTED_FORMAT, EXTENDED_FORMAT];
+/** The format of new backups outside restic. Such a backup is encrypted if it has recipients. */
+export const FORMAT = 4;
+/** Format 3 is always encrypted. Format 2 may have raw volumes, and 1 has neither. */
+const ENCRYPTED_FORMAT = 3;
+export const FORMATS = [1, 2, ENCRYPTED_FORMAT, FORMAT];
 /**
  * The format version of backups whose volumes are stored by restic, which encrypts everything
  * itself.
@@ -52,7 +42,7 @@ export const RESTIC_FORMAT = 5;
 export const ENCRYPTED_SUFFIX = '.age';
 
 export const isEncrypted = ({ format, recipients }: BackupInfo) =>
-  format === ENCRYPTED_FORMAT || (format === EXTENDED_FORMAT && recipients !== undefined);
+  format === ENCRYPTED_FORMAT || (format === FORMAT && recipients !== undefined);
 
 const MIB = 2 ** 20;
 
@@ -149,13 +139,30 @@ export interface DividedSet {
 }
 
 export interface LeftOutItem {
-  /** What was left out. left-out.ts parses the name of the missing object from this text. */
+  /** What was left out, in words. Earlier versions parse these, so they cannot change. */
   readonly what: string;
+  /** The same as data. Older backups lack it. */
+  readonly subject?: LeftOutSubject;
   readonly reason: string;
   /** The backup has skipped it, because a member that the backup had stopped did not return. */
   readonly isCutShort?: boolean;
   /** If present, it concerns only these applications and their namespace. */
   readonly scopes?: readonly string[];
+}
+
+/** Without any field, what is missing may concern everything. */
+export interface LeftOutSubject {
+  /** The only namespace that it concerns. Without a `name`, all its objects are missing. */
+  readonly namespace?: string;
+  /** With `name`: the one object that it concerns, and what of that. */
+  readonly kind?: string;
+  readonly name?: string;
+  readonly part?: 'claims' | 'volumes' | 'excluded-data' | 'rollout' | 'undone-rollout' | 'objects';
+  /** The API group whose objects are missing, or only those of `resource`. */
+  readonly group?: string;
+  readonly resource?: string;
+  /** The namespace in which that resource could be listed. */
+  readonly exceptIn?: string;
 }
 
 /** The data of a claim: compressed, in parts. */

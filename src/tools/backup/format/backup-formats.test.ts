@@ -1,4 +1,4 @@
-// A backup keeps its old format wherever earlier versions read it correctly.
+// All new backups outside restic have one format, whatever they contain.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,8 +20,8 @@ const DETAILS = {
 };
 
 it.for([
-  { what: 'a set', encrypts: false, format: 1, cluster: 'here' },
-  { what: 'a set', encrypts: true, format: 3, cluster: 'here' },
+  { what: 'a set', encrypts: false, format: 4, cluster: 'here' },
+  { what: 'a set', encrypts: true, format: 4, cluster: 'here' },
   { what: 'a release', encrypts: false, format: 4, cluster: 'here' },
   { what: 'a release', encrypts: true, format: 4, cluster: 'here' },
   { what: 'replaced data', encrypts: true, format: 4, cluster: undefined },

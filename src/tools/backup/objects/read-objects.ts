@@ -110,8 +110,7 @@ export async function readSetNeighbours(client: Client, set: SetName): Promise<R
     const outcome = outcomes[index]!;
     if (outcome.status === 'fulfilled') return [];
     const reason = reasonOf(outcome.reason);
-    if (kind.group !== roles.group)
-      return missingObjects.kindIn(qualifiedResource(kind), namespace, reason);
+    if (kind.group !== roles.group) return missingObjects.kindIn(kind, namespace, reason);
     // The built-in role `edit` cannot list Roles or RoleBindings. That is reported only for a
     // set with its own ServiceAccount, because no other set needs them.
     return account === undefined ? [] : missingObjects.rolesOf(kind.kind, account, reason);
@@ -149,7 +148,8 @@ export async function readReleaseObjects(
   const present = new Set(read.objects.map(({ kind }) => kind));
   const absent = kindsOfLatestRevision(records).filter((kind) => !present.has(kind));
   const reason = `the backup has none of its objects of these kinds: ${absent.join(', ')}; after a restore, \`helm upgrade\` creates them`;
-  return { ...read, notes: absent.length > 0 ? [{ what: `Helm release ${name}`, reason }] : [] };
+  const note = { what: `Helm release ${name}`, subject: { part: 'objects' }, reason } as const;
+  return { ...read, notes: absent.length > 0 ? [note] : [] };
 }
 
 /** Lists the namespaced kinds in one namespace. */
@@ -166,7 +166,7 @@ export async function readNamespace(
     try {
       lists.push(await listInAnyVersion(client, versions, namespace));
     } catch (error) {
-      leftOut.push(missingObjects.kindIn(qualifiedResource(kind), namespace, reasonOf(error)));
+      leftOut.push(missingObjects.kindIn(kind, namespace, reasonOf(error)));
     }
   }
   return { objects: lists.flat(), leftOut, notes };
@@ -206,11 +206,10 @@ export async function readEverything({ client, namespace }: OpenCluster): Promis
             )
           : undefined;
       lists.push(own ?? []);
-      const resource = qualifiedResource(kind);
       leftOut.push(
         own
-          ? missingObjects.kindOutside(resource, namespace, reason)
-          : missingObjects.kind(resource, reason),
+          ? missingObjects.kindOutside(kind, namespace, reason)
+          : missingObjects.kind(kind, reason),
       );
     }
   }

@@ -20,7 +20,8 @@ import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
 import type { BackupInfo, LeftOutItem } from '../format/backup-format.ts';
-import { missingObjects } from '../format/partial.ts';
+import { isAbout, UNDONE_NOTE } from '../format/left-out-subject.ts';
+import { partOf, missingObjects } from '../format/partial.ts';
 import { listPods } from './list-pods.ts';
 import {
   canKeepRevisions,
@@ -46,7 +47,6 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
     if (stall) notes.push({ what: titleOf(set), reason: `${STALLED_NOTE}: ${stall.message}` });
   }
   for (const set of sets.map(asBeforeStop).filter(isRollingOut)) {
-    const what = `rollout of ${titleOf(set)}`;
     try {
       // No revision is stored for a set that an operator manages. On restore, the operator would
       // overwrite the old template before the set's controller has seen it.
@@ -55,11 +55,12 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
       objects.push(...stored);
       const changing = pods.filter((pod) => changesTemplate(set, pod, stored)).map(nameOf);
       const reason = `${changing.join(', ')} will be restored with another revision of the pod template than the one running now`;
-      if (changing.length > 0) notes.push({ what, reason });
-      if (stored.length > 0 && isUndone(set)) notes.push({ what, reason: UNDONE_NOTE });
+      if (changing.length > 0) notes.push(partOf('rollout', set, reason));
+      if (stored.length > 0 && isUndone(set))
+        notes.push(partOf('undone-rollout', set, UNDONE_NOTE));
     } catch (error) {
       if (!(error instanceof StatusError) && !isUnexpectedObjectError(error)) throw error;
-      leftOut.push(missingObjects.rollout(titleOf(set), error.message));
+      leftOut.push(missingObjects.rollout(set, error.message));
     }
   }
   return { objects, leftOut, notes };
@@ -90,9 +91,6 @@ function asBeforeStop(set: AnySet): AnySet {
 
 const STALLED_NOTE =
   'its last edit is stalled, so it is stored with the spec that its members have';
-
-const UNDONE_NOTE =
-  'the update was undone, so the set will be restored with the template that its members run';
 
 /** The set has given its template up, and its members have returned to the earlier one. */
 export const isUndone = (set: AnySet) =>
@@ -201,7 +199,4 @@ export function setVersionsToRestore(
 export const notesOtherRevisions = (
   { notes = [], leftOut = [] }: BackupInfo,
   set: KubernetesObject,
-) =>
-  [...notes, ...leftOut].some(
-    ({ what, reason }) => what === `rollout of ${titleOf(set)}` && reason !== UNDONE_NOTE,
-  );
+) => [...notes, ...leftOut].some((item) => isAbout(item, 'rollout', set));

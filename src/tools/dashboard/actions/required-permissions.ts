@@ -1,6 +1,6 @@
 // The permissions that an action needs. The API server is asked whether the user has them.
-import { parseOneObject } from '../../../core/api/meta/object-arguments.ts';
 import type { ResourceAttributes } from '../../../core/api/generated/types.ts';
+import { parseOneObject } from '../../../core/api/meta/object-arguments.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
   persistentVolumeClaims,

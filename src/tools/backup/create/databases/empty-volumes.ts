@@ -48,14 +48,11 @@ export function workloadOfUser(
   { set, member }: ClaimUser,
   pod: Pod,
   objects: readonly KubernetesObject[],
-): Pick<PodWithClaims, 'title' | 'isAccepted'> {
+) {
   const isOwner = (object: KubernetesObject) =>
     namespaceOf(object) === namespaceOf(pod) && namedPodTemplatesOf(object)[0]?.[0] === member.name;
-  const owner = set ?? objects.find(isOwner);
-  return {
-    title: owner ? titleOf(owner) : `Pod ${keyOf(pod)}`,
-    isAccepted: acceptsDataOutside(owner ?? pod),
-  };
+  const workload: KubernetesObject = set ?? objects.find(isOwner) ?? pod;
+  return { workload, title: titleOf(workload), isAccepted: acceptsDataOutside(workload) };
 }
 
 export const databaseServersOf = ({ pod, known }: PodWithClaims) =>

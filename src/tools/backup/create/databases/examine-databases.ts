@@ -18,6 +18,7 @@ import { actionsOn, type PodWithDataOutside } from '../../../stops/plan/finding-
 import { readDataOutside } from '../../../stops/read-databases.ts';
 import type { PodVolumes } from '../../../stops/reader-beside.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
+import { partOf } from '../../format/partial.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
 import { byNamespace, claimUsers, podsUsing, type ClaimUser } from '../../objects/claim-users.ts';
 import { knownObjectsOf } from '../../objects/known-objects.ts';
@@ -187,8 +188,12 @@ async function lookAtFindings(
       const items = backup === 'partial' || isSeen ? absentByFinding(proven, user.claims) : [];
       absent.push(...items);
       if (items.length > 0) continue;
-      const what = `volumes of ${workloadOfUser(user, pod, objects).title}`;
-      notes.set(`${what} ${outside.server.container.name}`, { what, reason: absenceText(outside) });
+      const note = partOf(
+        'volumes',
+        workloadOfUser(user, pod, objects).workload,
+        absenceText(outside),
+      );
+      notes.set(`${note.what} ${outside.server.container.name}`, note);
     }
   }
   return { notes: [...notes.values()], absent, looks, seen };

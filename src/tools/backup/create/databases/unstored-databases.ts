@@ -84,7 +84,7 @@ export async function unstoredDatabases(
       if (!directory || !volume) continue;
       const reason = `${server.database.name} keeps its ${directory.content} on the ${volumeText(volume)}, and only the data of PVCs is stored. Move the data to a PVC. If you back it up in another way, give ${titleOf(object)} the annotation ${ACCEPT_DATA_OUTSIDE}, whose value is your reason`;
       const scopes = scopesOfUsers(namespaceOf(object), [object]);
-      items.push(missingDatabaseOf(titleOf(object), { reason, scopes }));
+      items.push(missingDatabaseOf(object, { reason, scopes }));
       break;
     }
   }

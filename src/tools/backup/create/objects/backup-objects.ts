@@ -14,7 +14,7 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { DividedSet, LeftOutItem } from '../../format/backup-format.ts';
-import { missingObjects } from '../../format/partial.ts';
+import { partOf, missingObjects } from '../../format/partial.ts';
 import { isClaimOfActiveMember, namedClaims } from '../../objects/claim-users.ts';
 import { homeNamespaceOf } from '../../objects/home-namespace.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
@@ -95,7 +95,7 @@ export async function backupObjects(
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const movedSets = moved.map(({ set, reason, action }) =>
-    missingObjects.set(titleOf(set), `${reason} (${action})`),
+    missingObjects.set(set, `${reason} (${action})`),
   );
   const divided = sets.filter((set) => set.kind === 'OrdinalSet' && isDividedSet(set));
   return {
@@ -147,7 +147,7 @@ function oversizedLeftOut(sets: readonly AnySet[], named: SetName | undefined): 
         action: 'scale it down',
       });
     const isOther = named && (isSetName(named) || named.kind === 'Deployment');
-    return isOther ? [] : missingObjects.set(titleOf(set), reason);
+    return isOther ? [] : missingObjects.set(set, reason);
   });
 }
 
@@ -226,5 +226,5 @@ function sharedVolumeNote(workload: KubernetesObject): LeftOutItem[] {
   if (volumes.length === 0) return [];
   const names = [...new Set(volumes.map(volumeText))].join(' and its ');
   const reason = `the backup does not store its ${names}; only the data of PVCs is stored`;
-  return [{ what: `volumes of ${titleOf(workload)}`, reason }];
+  return [partOf('volumes', workload, reason)];
 }

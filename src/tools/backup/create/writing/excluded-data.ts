@@ -7,6 +7,7 @@ import { mountPathOf, outputOf, type Shell } from '../../../../core/volume-copy/
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import { excludedPaths } from '../../format/exclusions.ts';
+import { partOf } from '../../format/partial.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { EXCLUDE_ANNOTATION, isExcluded } from '../../plan/excluded-claims.ts';
 import type { BackupOutput } from './part-writer.ts';
@@ -43,7 +44,7 @@ export function describeExclusions(
     const leftOut = isExcluded(claim) ? 'all its data' : textOf(matched);
     if (leftOut !== '') {
       const reason = `its annotation ${EXCLUDE_ANNOTATION} leaves out ${leftOut}`;
-      notes.push({ what: `excluded data of ${titleOf(claim)}`, reason });
+      notes.push(partOf('excluded-data', claim, reason));
     }
     if (unmatched.length === 0) continue;
     warnings.push(

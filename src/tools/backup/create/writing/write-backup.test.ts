@@ -257,7 +257,7 @@ it('a wrong or missing key is a clear error, and listing needs none', async () =
   const action = `use --identity with the private key of ${right.recipients[0]}`;
   await expect(read()).rejects.toMatchObject({ code: 'ORD_BACKUP_KEY', action });
   await expect(read(wrong)).rejects.toThrow('can decrypt the backup');
-  expect(await listBackups(place())).toMatchObject([{ info: { format: 3 } }]);
+  expect(await listBackups(place())).toMatchObject([{ info: { format: 4 } }]);
 });
 
 it('clear text is refused after an encrypted backup of the same subject and cluster', async () => {

@@ -1,5 +1,5 @@
 // Stores one backup: its objects, the data of its volumes and its description.
-import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
+import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import {
   keyOf,
   namespaceOf,
@@ -7,7 +7,6 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
-import { isBlock } from '../../../../core/api/storage/volume-disk.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { VERSION } from '../../../../core/base/version.ts';
@@ -17,9 +16,7 @@ import { readDescription, type DescribedBackup } from '../../format/backup-descr
 import {
   backupScopeOf,
   bytesMaxOf,
-  ENCRYPTED_FORMAT,
   ENCRYPTED_SUFFIX,
-  EXTENDED_FORMAT,
   FORMAT,
   formatSums,
   ignoreDamaged,
@@ -28,7 +25,6 @@ import {
   nextBackupName,
   OBJECTS_FILE,
   OWNERS_FILE,
-  RAW_FORMAT,
   SUMS_FILE,
   type BackupInfo,
   type ClusterIdentity,
@@ -181,15 +177,12 @@ function describe(
   { created, set, here, encryption }: Circumstances,
 ): BackupInfo {
   const cluster = legacyClusterIdOf(here);
-  const claims = objects.filter(isClaim);
   const isOfSet = objects.some((object) => isSet(object) && keyOf(object) === set);
   const operated = objects.find(
     (object) => set === `${namespaceOf(object)}/${object.kind.toLowerCase()}.${nameOf(object)}`,
   );
-  const plainFormat = claims.some(isBlock) ? RAW_FORMAT : FORMAT;
-  const usualFormat = encryption ? ENCRYPTED_FORMAT : plainFormat;
   return {
-    format: details?.previous || details?.covers ? EXTENDED_FORMAT : usualFormat,
+    format: FORMAT,
     created,
     ordinal: VERSION,
     ...(set === undefined ? {} : { set }),

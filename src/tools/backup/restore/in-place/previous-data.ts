@@ -82,14 +82,13 @@ export async function previousData(
     savedSecrets,
     async save(refills) {
       const secrets = await presentSecrets(cluster.client, replaced.passwords ?? []);
-      const collect = (output: BackupOutput) =>
-        collectPrevious(cluster, { ...replaced, refills, secrets, output });
       const wanted = {
         cluster,
         set: setKeyOf(subject),
         objects: subjectObjects(backup.objects, subject),
         recipients: backup.info.recipients,
-        collect,
+        collect: (output: BackupOutput) =>
+          collectPrevious(cluster, { ...replaced, refills, secrets, output }),
       };
       const { name } = await writeBackup(place, wanted, work).catch((cause: unknown) => {
         work.signal.throwIfAborted();

@@ -25,6 +25,7 @@ import {
   namespaceIn,
 } from '../../format/backup-format.ts';
 import type { DecryptionOptions } from '../../format/encryption.ts';
+import { isAbout, subjectOf } from '../../format/left-out-subject.ts';
 import { leftOutFor } from '../../format/left-out.ts';
 import type { VolumeRecord } from '../../format/volume-record.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
@@ -37,7 +38,6 @@ import {
   withOtherSetKind,
   type SetName,
 } from '../../objects/set-name.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { readBackup, type ReadBackup, type ReadBackupOptions } from '../../read/read-backup.ts';
 import type { CommandForBackup } from '../../retention/candidates.ts';
 import { openLocation, type OpenedLocation } from '../../storage/open-location.ts';
@@ -277,12 +277,11 @@ export function warnOfLeftOut(
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
   const restored = set ? subjectObjects(objects, storedSubject(backup, set)) : objects;
-  const ofRestored = new Set(restored.map((object) => `volumes of ${titleOf(object)}`));
-  for (const { what, reason } of info.notes ?? []) {
-    const namespace = /(\S+)\/\S+$/.exec(what)?.[1];
+  for (const note of info.notes ?? []) {
+    const { namespace, part } = subjectOf(note);
     if (set && namespace && !info.set && namespace !== set.namespace) continue;
-    if (ofRestored.has(what) || /^(rollout of|Helm release|excluded data of) /.test(what))
-      warn(`${what}: ${reason}`);
+    const isOfRestored = () => restored.some((object) => isAbout(note, 'volumes', object));
+    if (part === 'volumes' ? isOfRestored() : part) warn(`${note.what}: ${note.reason}`);
   }
 }
 
