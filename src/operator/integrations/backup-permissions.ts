@@ -37,6 +37,13 @@ const HELPER_RULES = [
   rule('', 'pods/exec', ['get', 'create']),
 ];
 
+/** The log of a Redis that cannot be asked shows whether it can save when it is stopped. */
+const STOP_RULES = [
+  rule('', 'pods/eviction', ['create']),
+  rule('', 'pods', ['watch']),
+  rule('', 'pods/log', ['get']),
+];
+
 const CLASS_RULES = [
   rule('storage.k8s.io', 'storageclasses', READ),
   rule('snapshot.storage.k8s.io', 'volumesnapshotclasses', READ),
@@ -68,7 +75,7 @@ export function permissionsOf(plan: SchedulePlan): object[] {
   const rules = [
     ...(plan.isWide ? [rule('*', '*', ['list']), ...SET_RULES] : SET_RULES),
     ...HELPER_RULES,
-    ...(stops ? [rule('', 'pods/eviction', ['create']), rule('', 'pods', ['watch'])] : []),
+    ...(stops ? STOP_RULES : []),
   ];
   const isOfCluster = plan.set === undefined;
   const recording = { ...rule('batch', 'cronjobs', ['patch']), resourceNames: [name] };
