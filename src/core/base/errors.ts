@@ -12,7 +12,7 @@ export class OrdinalError extends Error {
   constructor(
     code: ErrorCode,
     message: string,
-    options: { action?: string; cause?: unknown } = {},
+    options: { action?: string | undefined; cause?: unknown } = {},
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;

@@ -16,12 +16,19 @@ import {
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
+import {
+  obtainConsent,
+  refuseUnconfirmable,
+  type Confirm,
+  type ConsentWording,
+} from '../../core/base/consent.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import type { Concern } from '../../core/base/pure/concern.ts';
 import { type Warn } from '../../core/base/pure/warning.ts';
 import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
-import { concernsOf, type MoveConcern } from './plan/concerns.ts';
+import { concernsOf, warningsAmong } from './plan/concerns.ts';
 import { DIFFERED_ANNOTATION, differenceRecordOf } from './plan/configs.ts';
 import { overriddenFieldManagersOf } from './plan/held-owners.ts';
 import { emptyTargetSet } from './plan/new-objects.ts';
@@ -43,8 +50,8 @@ export interface BeginMoveOptions extends MoveSettings {
   /** A unique ID of this command. */
   readonly mover: string;
   readonly warn: Warn;
-  /** Asks the user. Undefined without a terminal. */
-  readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
+  /** Asks the user. Undefined in a script. */
+  readonly confirm?: Confirm | undefined;
 }
 
 export interface CheckOptions extends MoveSettings {
@@ -57,7 +64,7 @@ export interface CheckOptions extends MoveSettings {
 export interface CheckedMove {
   readonly route: MoveEndpoints;
   readonly survey: PreMoveState;
-  readonly concerns: readonly MoveConcern[];
+  readonly concerns: readonly Concern[];
   readonly remarks: readonly string[];
 }
 
@@ -67,22 +74,22 @@ export function refuseObstacles(survey: PreMoveState, settings: MoveSettings): v
   if (obstacle) throw new OrdinalError('ORD_MOVE_REFUSED', obstacle.message, obstacle);
 }
 
-/** A script is refused where a terminal must be asked, and is only warned otherwise. */
-export function refuseUnconfirmable(concerns: readonly MoveConcern[]): void {
-  const refusal = concerns.find((concern) => concern.refusal)?.refusal;
-  if (refusal) throw new OrdinalError('ORD_MOVE_REFUSED', refusal.message, refusal);
-}
+export const MOVE_WORDING: ConsentWording = {
+  question: (reasons) => `Move although ${reasons.join(', and ')}?`,
+  refusal: ({ message, remedy }) =>
+    new OrdinalError('ORD_MOVE_REFUSED', message, { action: remedy }),
+  declined: () =>
+    new OrdinalError('ORD_MOVE_REFUSED', 'the move was declined, and changed nothing'),
+};
 
 export async function confirmConcerns(
-  concerns: readonly MoveConcern[],
-  options: Pick<BeginMoveOptions, 'confirm' | 'warn'>,
+  concerns: readonly Concern[],
+  { confirm, warn }: Pick<BeginMoveOptions, 'confirm' | 'warn'>,
 ) {
-  if (!options.confirm) refuseUnconfirmable(concerns);
-  for (const { warning } of concerns) options.warn(warning);
-  const doubts = [...new Set(concerns.flatMap(({ doubt }) => doubt ?? []))];
-  if (doubts.length === 0 || !options.confirm) return;
-  if (await options.confirm(`Move although ${doubts.join(', and ')}?`)) return;
-  throw new OrdinalError('ORD_MOVE_REFUSED', 'the move was declined, and changed nothing');
+  // A refusal says all that its warning would.
+  refuseUnconfirmable(concerns, { confirm }, MOVE_WORDING);
+  for (const warning of warningsAmong(concerns)) warn(warning);
+  await obtainConsent(concerns, { confirm }, MOVE_WORDING);
 }
 
 /**

@@ -7,17 +7,13 @@ import {
   membersOf,
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
+import { refuseUnconfirmable } from '../../core/base/consent.ts';
 import { refuseWithoutConsent } from './begin-release.ts';
-import {
-  checkAdmission,
-  refuseObstacles,
-  refuseUnconfirmable,
-  type CheckOptions,
-} from './begin.ts';
+import { checkAdmission, refuseObstacles, MOVE_WORDING, type CheckOptions } from './begin.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
 import { readMoveState, type MoveRequest, type MoveState } from './move-state.ts';
-import { concernsOf, configWarning } from './plan/concerns.ts';
+import { concernsOf, configWarning, warningsAmong } from './plan/concerns.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
 import type { MoveSettings } from './plan/pre-move-state.ts';
@@ -118,7 +114,7 @@ async function previewOf(
   const doubts = await refuseLostDatabases(request.from, survey.source, looks);
   const targetClaims = await checkAdmission(request, survey, settings);
   const concerns = concernsOf(survey, settings);
-  refuseUnconfirmable(concerns);
+  refuseUnconfirmable(concerns, {}, MOVE_WORDING);
   const own = overriddenFieldsOf(set);
   const record = { own, shared: sharedClaims(survey), isAtOnce: settings.isAtOnce === true };
   const service = survey.canExport && set.spec?.serviceName;
@@ -130,10 +126,6 @@ async function previewOf(
     ordinals: membersOf(record).toReversed(),
     objects: [...objects, ...exported, `${set.kind}/${nameOf(set)}`],
     targetClaims,
-    remarks: [
-      ...concerns.map(({ warning }) => warning),
-      ...doubts,
-      ...moveWarningsOf(survey, settings),
-    ],
+    remarks: [...warningsAmong(concerns), ...doubts, ...moveWarningsOf(survey, settings)],
   };
 }

@@ -3,17 +3,17 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
+import {
+  asDoubt,
+  asLoss,
+  asWarning,
+  concernText,
+  needsConsent,
+  type Concern,
+} from '../../../core/base/pure/concern.ts';
 import { copyConfigLines, differenceText } from './configs.ts';
 import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
 import { isOfSameRelease, releaseMoveCommand } from './release-parts.ts';
-
-export interface MoveConcern {
-  readonly warning: string;
-  /** Completes the question "Move although …?". */
-  readonly doubt: string | undefined;
-  /** Applies if nobody can be asked. Without it, such a move continues. */
-  readonly refusal?: Obstacle | undefined;
-}
 
 const isSplit = ({ source }: PreMoveState, { isAtOnce }: MoveSettings) =>
   isAtOnce !== true && runningOrdinalsOf(source.set).length > 1;
@@ -71,60 +71,65 @@ export function bondObstacle(survey: PreMoveState, settings: MoveSettings): Obst
   };
 }
 
-function bondConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+function bondConcern(survey: PreMoveState, settings: MoveSettings): Concern[] {
   const { bond } = survey.members;
-  if (!bond || (bond.isInRelease && settings.isOfRelease)) return undefined;
+  if (!bond || (bond.isInRelease && settings.isOfRelease)) return [];
   const together = bond.isInRelease ? `; ${releaseMoveOf(survey)} moves them together` : '';
-  return { warning: `${bond.cause}, and ${BOND_HARM}${together}`, doubt: undefined };
+  return [asWarning('bond', `${bond.cause}, and ${BOND_HARM}${together}`)];
 }
 
-function replicasConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+function replicasConcern(survey: PreMoveState, settings: MoveSettings): Concern[] {
   const { set } = survey.source;
   const { replicaSets = [] } = survey.members;
   const isInRelease = (other: AnySet) => isOfSameRelease(set, other);
   const behind = replicaSets.filter((other) => !(settings.isOfRelease && isInRelease(other)));
-  if (behind.length === 0) return undefined;
+  if (behind.length === 0) return [];
   const together = behind.every(isInRelease)
     ? `; ${releaseMoveOf(survey)} moves them together`
     : '';
   const warning = `the replicas of ${nameOf(set)} are in ${behind.map(nameOf).join(', ')}, and stay behind without their primary${together}`;
-  return { warning, doubt: undefined };
+  return [asWarning('replicas-stay', warning)];
 }
 
-export function concernsOf(survey: PreMoveState, settings: MoveSettings): MoveConcern[] {
-  return [separationConcern, failoverConcern, bondConcern, replicasConcern, configConcern].flatMap(
-    (concernOf) => concernOf(survey, settings) ?? [],
-  );
+export function concernsOf(survey: PreMoveState, settings: MoveSettings): Concern[] {
+  const object = `${survey.source.set.kind}/${nameOf(survey.source.set)}`;
+  return [separationConcern, failoverConcern, bondConcern, replicasConcern, configConcern]
+    .flatMap((check) => check(survey, settings))
+    .map((concern) => ({ ...concern, object }));
 }
 
-function separationConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
-  if (!isSplit(survey, settings)) return undefined;
+const AT_ONCE = { remedy: '--at-once avoids that' };
+
+function separationConcern(survey: PreMoveState, settings: MoveSettings): Concern[] {
+  if (!isSplit(survey, settings)) return [];
   const { link, members } = survey;
-  const doubt = settings.isAtOnce === undefined ? 'the members may not find each other' : undefined;
+  const doubts =
+    settings.isAtOnce === undefined
+      ? [asDoubt('separation', 'the members may not find each other')]
+      : [];
   if (link === 'none') {
-    const warning =
-      'members will not find each other by name while they are in both clusters; run ' +
-      '`ordinal link` first, or use --at-once';
-    return { warning, doubt };
+    const warning = 'members will not find each other by name while they are in both clusters';
+    const remedy = 'run `ordinal link` first, or use --at-once';
+    return [asWarning('separation', warning, { remedy }), ...doubts];
   }
-  if (!members.dependence && !members.namesMember) return undefined;
-  if (link !== 'unknown' && !separationOf(survey)) return undefined;
+  if (!members.dependence && !members.namesMember) return [];
+  if (link !== 'unknown' && !separationOf(survey)) return [];
   const cause = separationOf(survey)?.cause ?? 'you may not read whether the clusters are linked';
   const depend = members.dependence ? 'depend' : 'may depend';
-  const warning = `the members ${depend} on each other, and may not find each other during the move, because ${cause}; --at-once avoids that`;
-  return { warning, doubt };
+  const warning = `the members ${depend} on each other, and may not find each other during the move, because ${cause}`;
+  return [asWarning('separation', warning, AT_ONCE), ...doubts];
 }
 
 /** A link does not prevent this, because the primary is down while it moves. */
-function failoverConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+function failoverConcern(survey: PreMoveState, settings: MoveSettings): Concern[] {
   const { lossyFailover } = survey.members;
-  if (lossyFailover === undefined || !isSplit(survey, settings)) return undefined;
+  if (lossyFailover === undefined || !isSplit(survey, settings)) return [];
   const message = `${lossyFailover} may fail over while the primary moves, and a failover can lose the last acknowledged writes`;
-  const warning = `${message}; --at-once avoids that`;
-  if (settings.isAtOnce !== undefined) return { warning, doubt: undefined };
-  const action =
+  const warning = asWarning('failover', message, AT_ONCE);
+  if (settings.isAtOnce !== undefined) return [warning];
+  const remedy =
     'stop and move the members together with --at-once, or accept that with --one-by-one';
-  return { warning, doubt: 'a failover can lose writes', refusal: { message, action } };
+  return [warning, asLoss('failover', message, { remedy, summary: 'a failover can lose writes' })];
 }
 
 /** Says which Secrets and ConfigMaps differ, and how to copy them. */
@@ -135,18 +140,21 @@ export function configWarning({ differences, origin, target }: PreMoveState): st
 }
 
 /** Before a first move, the user may have prepared other settings in the target on purpose. */
-function configConcern(survey: PreMoveState, settings: MoveSettings): MoveConcern | undefined {
+function configConcern(survey: PreMoveState, settings: MoveSettings): Concern[] {
   const { origin, target, isReturn } = survey;
-  const warning = configWarning(survey);
-  if (!warning) return undefined;
+  const text = configWarning(survey);
+  if (!text) return [];
+  const warning = asWarning('different-config', text);
   const differences = survey.differences.filter(({ isKnown }) => !isKnown);
-  if (settings.allowsDifferentConfig || differences.length === 0)
-    return { warning, doubt: undefined };
-  const doubt = differenceText(differences, target.name);
+  if (settings.allowsDifferentConfig || differences.length === 0) return [warning];
+  const summary = differenceText(differences, target.name);
+  if (!isReturn) return [warning, asDoubt('different-config', summary)];
   const lines = copyConfigLines(differences, { from: origin, to: target });
-  const refusal = {
-    message: `${doubt}, so the members would return with their present data to other passwords or settings; nothing was changed`,
-    action: `to keep the content in ${target.name}, add --allow-different-config. If ${origin.name} has the right content, copy it as follows, and run the move again:${lines}\n`,
-  };
-  return { warning, doubt, refusal: isReturn ? refusal : undefined };
+  const message = `${summary}, so the members would return with their present data to other passwords or settings; nothing was changed`;
+  const remedy = `to keep the content in ${target.name}, add --allow-different-config. If ${origin.name} has the right content, copy it as follows, and run the move again:${lines}\n`;
+  return [warning, asLoss('different-config', message, { remedy, summary })];
 }
+
+/** The others are printed only as a question or a refusal. */
+export const warningsAmong = (concerns: readonly Concern[]) =>
+  concerns.filter((concern) => !needsConsent(concern)).map(concernText);

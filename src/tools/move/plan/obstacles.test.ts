@@ -165,10 +165,10 @@ test.each<[string, string[], Changes, MoveSettings?]>([
   ['that with its option', ['warns'], returning, { allowsDifferentConfig: true }],
   ['a first move to a prepared Secret', ['asks'], { differences }],
 ])('for %s, a move %j', (_, wanted, changes, settings = {}) => {
-  const reactions = concernsOf(surveyOf(changes), settings).map(({ doubt, refusal }) => {
-    if (refusal) return 'asks or refuses';
-    return doubt ? 'asks' : 'warns';
-  });
+  const words = { note: 'notes', warning: 'warns', doubt: 'asks', loss: 'asks or refuses' };
+  // The last concern of each rule is its gravest.
+  const byRule = new Map(concernsOf(surveyOf(changes), settings).map((one) => [one.rule, one]));
+  const reactions = [...byRule.values()].map(({ severity }) => words[severity]);
   expect(reactions).toEqual(wanted);
 });
 
@@ -194,8 +194,8 @@ test.each([true, false])(
 test('a primary that leaves its replicas gets a warning that names the release', () => {
   const survey = surveyOf({ ...released, members: { replicaSets: [sibling] } });
   expect(obstaclesOf(survey, {})).toEqual([]);
-  expect(concernsOf(survey, {})).toEqual([
-    { warning: expect.stringMatching(/in read.*move release\/shop/) },
+  expect(concernsOf(survey, {})).toMatchObject([
+    { severity: 'warning', message: expect.stringMatching(/in read.*move release\/shop/) },
   ]);
   expect(concernsOf(survey, { isOfRelease: true })).toEqual([]);
 });

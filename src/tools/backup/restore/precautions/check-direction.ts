@@ -2,6 +2,7 @@
 // command, because the user who has mixed up two names would paste that too.
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
+import { asDoubt, asLoss, asNote, type Concern } from '../../../../core/base/pure/concern.ts';
 import { restoreArguments } from '../../plan/restore-record.ts';
 import type { RestoreDecision, Side } from '../plan/decide-restore.ts';
 import {
@@ -9,7 +10,7 @@ import {
   restoreRecordFor,
   type DecidedRestore,
 } from '../request/restore-command.ts';
-import type { CheckedRestore, Concern } from './precaution.ts';
+import type { CheckedRestore } from './precaution.ts';
 
 function titleOf({ subject }: Side): string {
   const { kind = '', namespace = '', name = '' } = subject ?? {};
@@ -23,7 +24,7 @@ export function direction({ decision, backup }: DecidedRestore): Concern[] {
   const { purpose, extent, isPromotion, to } = decision;
   if (extent.of === 'missing' || (purpose === 'recover' && !isPromotion)) return [];
   const message = `this restore replaces the data of ${titleOf(to)} with that of ${sourceTitleOf(decision)}, from backup ${backup.name}`;
-  return [{ message }];
+  return [asNote('direction', message, { object: titleOf(to) })];
 }
 
 /** Throws OrdinalError `ORD_RESTORE_IN_PLACE` for a target that no consent makes right. */
@@ -31,6 +32,7 @@ export function objections({ decision, options }: CheckedRestore): Concern[] {
   const source = sourceTitleOf(decision);
   const target = titleOf(decision.to);
   const advice = `check the context and the names: ${DIRECTION_HINT}`;
+  const details = { object: target, remedy: advice };
   switch (decision.objection) {
     case 'target-is-source': {
       const message = `${decision.to.namespace} is the namespace of the original, and the backup is not known to be of another cluster, so there is no copy to refresh`;
@@ -43,19 +45,20 @@ export function objections({ decision, options }: CheckedRestore): Concern[] {
     }
     case 'target-is-original':
       return [
-        {
-          loss: {
-            reason: `${source} is a copy, and would overwrite its original, ${target}`,
-            advice,
-          },
-        },
+        asLoss(
+          decision.objection,
+          `${source} is a copy, and would overwrite its original, ${target}`,
+          details,
+        ),
       ];
     case 'target-has-own-backups': {
       const reason = `${target} may be production: it is not recorded as a copy, and the location has this cluster's own backups of it`;
-      return [{ loss: { reason, advice } }];
+      return [asLoss(decision.objection, reason, details)];
     }
     case 'target-is-unrecorded':
-      return options.allowDataLoss ? [] : [{ doubt: `${target} is not recorded as a copy` }];
+      return options.allowDataLoss
+        ? []
+        : [asDoubt(decision.objection, `${target} is not recorded as a copy`, details)];
     case undefined:
       return [];
   }
@@ -75,5 +78,5 @@ export function recoveryInOtherCluster(restore: DecidedRestore): Concern[] {
   const record = { ...restoreRecordFor(restore), original: namespace };
   const refresh = commandOf('ordinal', ...restoreArguments(record, namespace));
   const message = `the backup is of another cluster, and this restore recovers the original; to refresh a copy such as staging instead, run ${quoted(refresh)}`;
-  return [{ message }];
+  return [asNote('other-cluster', message)];
 }

@@ -4,6 +4,7 @@ import { isControlledBy, nameOf, namespaceOf } from '../../../../core/api/meta/o
 import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { quoted, quotedCommand } from '../../../../core/base/pure/command.ts';
+import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import { MYSQL } from '../../../catalog/plan/databases/mysql.ts';
@@ -21,7 +22,7 @@ import { titleOf } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
 import { findStoredFile, readStoredText } from '../in-place/stored-files.ts';
 import { readSettingObjects } from '../live/setting-objects.ts';
-import { warning, type CheckedRestore, type Concern, type ReplacedWorkload } from './precaution.ts';
+import type { CheckedRestore, ReplacedWorkload } from './precaution.ts';
 
 type MemberState = ReturnType<typeof parseGaleraState> & { readonly pod: string };
 
@@ -41,21 +42,27 @@ export async function stoppedGalera(restore: CheckedRestore): Promise<Concern[]>
     const states = await statesIn({ set, volumes }, restore);
     const safe = states.find(({ isSafeToBootstrap }) => isSafeToBootstrap)?.pod;
     const obstacle = safe && orderObstacle(set, safe);
+    const object = titleOf(set);
     if (obstacle)
       concerns.push(
-        warning(`only ${safe} can bootstrap the Galera cluster of ${titleOf(set)}${obstacle}`),
+        asWarning(
+          'galera-order',
+          `only ${safe} can bootstrap the Galera cluster of ${object}${obstacle}`,
+          { object },
+        ),
       );
     if (safe) continue;
-    const reason = `the Galera cluster of ${titleOf(set)} will not start by itself: all its members are stopped, and none in the backup is safe to bootstrap`;
-    const step = bootstrapStep(set, states);
+    const reason = `the Galera cluster of ${object} will not start by itself: all its members are stopped, and none in the backup is safe to bootstrap`;
+    const warning = asWarning('galera-stopped', reason, {
+      object,
+      remedy: bootstrapStep(set, states),
+    });
     const isResumed = findUnfinishedRestores({ pods, claims: [] }).some(({ claimNames }) =>
       claimNames.some((claim) => volumes.has(claim)),
     );
-    const isLoss = ready.length > 0 && !backup.info.previous && !isResumed;
-    concerns.push({
-      ...warning(`${reason}; ${step}`),
-      ...(isLoss && { loss: { reason, advice: step } }),
-    });
+    if (ready.length > 0 && !backup.info.previous && !isResumed)
+      concerns.push({ ...warning, severity: 'loss' });
+    concerns.push(warning);
   }
   return concerns;
 }

@@ -4,6 +4,7 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
+import { asLoss, type Concern } from '../../../../core/base/pure/concern.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { mustHaveFiles } from '../../../catalog/plan/data/persistence.ts';
 import { serversIn, serversOfPod, type Server } from '../../../catalog/plan/data/servers.ts';
@@ -13,7 +14,7 @@ import { knownObjectsOf } from '../../objects/known-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { findStoredFile } from '../in-place/stored-files.ts';
 import { readSettingObjects } from '../live/setting-objects.ts';
-import type { CheckedRestore, Concern, ReplacedWorkload } from './precaution.ts';
+import type { CheckedRestore, ReplacedWorkload } from './precaution.ts';
 
 const isLikeRedis = ({ database }: Server) => database.persistence === REDIS.persistence;
 
@@ -30,8 +31,9 @@ export async function ignoredDumps(restore: CheckedRestore): Promise<Concern[]> 
       if (claims.length === 0) continue;
       const reason = `${server.database.name} in ${titleOf(object)} would start empty: it has appendonly yes, but the backup of PVC ${abbreviatedList(claims)} has a dump and no append-only file`;
       const pod = workload.members[0] ?? `${object.kind.toLowerCase()}/${nameOf(object)}`;
-      const advice = stepsFor(server, [pod, '-n', namespaceOf(object)]);
-      concerns.push({ message: `warning: ${reason}; ${advice}`, loss: { reason, advice } });
+      const remedy = stepsFor(server, [pod, '-n', namespaceOf(object)]);
+      const loss = asLoss('ignored-dump', reason, { object: titleOf(object), remedy });
+      concerns.push(loss, { ...loss, severity: 'warning' });
     }
   }
   return concerns;

@@ -4,6 +4,13 @@ import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, podNameOf } from '../../../../core/api/ordinal/members.ts';
+import {
+  asDoubt,
+  asLoss,
+  asNote,
+  asWarning,
+  type Concern,
+} from '../../../../core/base/pure/concern.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
@@ -15,7 +22,7 @@ import { readOutdatedMembers, type OutdatedMember } from '../in-place/finish-rol
 import { imagesOf, rollbackAdvice, type UpgradedWorkload } from '../in-place/rollback-advice.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { newerMajorsOf } from './newer-majors.ts';
-import { warning, type CheckedRestore, type Concern, type ReplacedWorkload } from './precaution.ts';
+import type { CheckedRestore, ReplacedWorkload } from './precaution.ts';
 
 export async function otherImages(restore: CheckedRestore): Promise<Concern[]> {
   const { cluster, backup, decision, live, replaced } = restore;
@@ -24,7 +31,7 @@ export async function otherImages(restore: CheckedRestore): Promise<Concern[]> {
   // A copy often runs another version on purpose, and an undo returns to data that the user knows.
   if (isForCopy(decision) || backup.info.previous) {
     const message = `the images stay as they are: ${differencesOf(upgraded)}`;
-    return upgraded.length > 0 ? [{ message }] : [];
+    return upgraded.length > 0 ? [asNote('other-images', message)] : [];
   }
   const notes: Concern[] = [];
   const newer: string[] = [];
@@ -38,15 +45,14 @@ export async function otherImages(restore: CheckedRestore): Promise<Concern[]> {
   if (upgraded.length === 0) return notes;
   const advice = `roll back first, and then restore: ${await rollbackAdvice(cluster.client, upgraded, backup)}`;
   const reason = `a higher major version can damage the restored data: ${abbreviatedList([...new Set(newer)], '; ')}`;
-  const concern = {
-    ...warning(
-      `${differencesOf(upgraded)}. The restore keeps the present images, so if an upgrade has damaged the data, it can damage the restored data again. In that case, ${advice}`,
-    ),
-    ...(newer.length > 0
-      ? { loss: { reason, advice } }
-      : { doubt: 'the application has other images than in the backup' }),
-  };
-  return [...notes, concern];
+  const warning = `${differencesOf(upgraded)}. The restore keeps the present images, so if an upgrade has damaged the data, it can damage the restored data again`;
+  return [
+    ...notes,
+    newer.length > 0
+      ? asLoss('newer-major', reason, { remedy: advice })
+      : asDoubt('other-images', 'the application has other images than in the backup'),
+    asWarning('other-images', warning, { remedy: `In that case, ${advice}` }),
+  ];
 }
 
 /** What would open the restored data of one workload. Its template need not show all of that. */
@@ -54,6 +60,7 @@ async function versionsOf(workload: ReplacedWorkload, restore: CheckedRestore) {
   const { object } = workload;
   const { kept, rolledBack } = await outdatedMembersOf(workload, restore);
   const message = `the rollback of ${titleOf(object)} has not reached ${abbreviatedList(rolledBack)}, so the restore finishes it`;
+  const note = asNote('unfinished-rollback', message, { object: titleOf(object) });
   const all = storedWorkloads(restore);
   const stored = all.find((other) => workloadKeyOf(other) === workloadKeyOf(object));
   const versions = [...(isSet(object) && isUndone(object) ? [] : [object]), ...kept];
@@ -64,7 +71,7 @@ async function versionsOf(workload: ReplacedWorkload, restore: CheckedRestore) {
   const present =
     known && kept.find((one) => imagesOf(one).some((image) => !known.includes(image)));
   if (present) others.push({ present, stored, isHeldBack: true });
-  return { notes: rolledBack.length > 0 ? [{ message }] : [], newer, others };
+  return { notes: rolledBack.length > 0 ? [note] : [], newer, others };
 }
 
 /** `kept` has the set with each other template that a restored member returns with. */

@@ -5,6 +5,7 @@ import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
+import { asDoubt, asNote, asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { membershipOf } from '../../../members/plan/membership.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
@@ -14,9 +15,11 @@ import { isolationChanges } from '../isolated/isolation-changes.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { isolatedCopyCommand } from '../request/restore-command.ts';
-import { warning, type CheckedRestore, type Concern, type Selected } from './precaution.ts';
+import type { CheckedRestore, Selected } from './precaution.ts';
 
-export const REACHES_ORIGINAL = 'it can reach the original';
+export const doubtOfReach = ({ options }: CheckedRestore): Concern[] =>
+  options.mayReachOriginal ? [] : [asDoubt('reaches-original', 'it can reach the original')];
+
 const ADVICE_FOR_COPY =
   'for a copy that cannot reach the original, use --isolated with --new-namespace';
 const ADVICE_FOR_CLUSTER =
@@ -31,7 +34,7 @@ export async function sharedFiles(restore: CheckedRestore): Promise<Concern[]> {
   const texts: string[] = [];
   for (const part of restore.created) texts.push(...(await sharedFileTexts(part, restore)));
   if (texts.length > 0 && !restore.options.mayReachOriginal) throw sharesFiles(texts);
-  return texts.map(warning);
+  return texts.map((text) => asWarning('shared-files', text));
 }
 
 export async function sharedRecords(restore: CheckedRestore): Promise<Concern[]> {
@@ -39,7 +42,7 @@ export async function sharedRecords(restore: CheckedRestore): Promise<Concern[]>
   const texts: string[] = [];
   for (const part of restore.created) texts.push(...(await sharedRecordTexts(part, restore)));
   if (texts.length > 0 && !restore.options.mayReachOriginal) throw sharesRecords(texts, restore);
-  return texts.map(warning);
+  return texts.map((text) => asWarning('shared-records', text));
 }
 
 /** It names no address, because the text around one may be a password. */
@@ -52,11 +55,11 @@ export async function changedAddresses({ created, exists }: CheckedRestore): Pro
   const { object, original } = changed[0] ?? {};
   if (names.length === 0 || !object || !original) return [];
   const message = `the DNS names in namespace ${namespaceOf(original)} become those in ${namespaceOf(object)} in these objects: ${names.join(', ')}. Certificates and the data in volumes keep the old names, and \`helm upgrade\` can bring the original's addresses back`;
-  return [{ message }];
+  return [asNote('changed-addresses', message)];
 }
 
 export async function reachOfNewObjects(restore: CheckedRestore): Promise<Concern[]> {
-  const { created, decision, isIsolated, options } = restore;
+  const { created, decision, isIsolated } = restore;
   if (isIsolated) return [];
   const isCopy = isForCopy(decision);
   const notes: Concern[] = [];
@@ -66,14 +69,20 @@ export async function reachOfNewObjects(restore: CheckedRestore): Promise<Concer
     const source = { backup: part.backup, set: decision.from.subject };
     for (const { object, text } of isCopy ? isolationChanges(part.wanted, source) : []) {
       // A NetworkPolicy gives a plain copy no access that it would lack without it.
-      if (object.kind === 'NetworkPolicy') notes.push({ message: `${titleOf(object)} ${text}` });
+      if (object.kind === 'NetworkPolicy')
+        notes.push(
+          asNote('network-policy', `${titleOf(object)} ${text}`, { object: titleOf(object) }),
+        );
       else reaching.push(`${titleOf(object)} ${text}`);
     }
   }
   if (reaching.length === 0) return notes;
-  const doubt = options.mayReachOriginal ? undefined : REACHES_ORIGINAL;
-  const message = isCopy ? ADVICE_FOR_COPY : ADVICE_FOR_CLUSTER;
-  return [...notes, ...reaching.map(warning), { message, doubt }];
+  return [
+    ...notes,
+    ...reaching.map((text) => asWarning('reaches-original', text)),
+    asNote('reaches-original', isCopy ? ADVICE_FOR_COPY : ADVICE_FOR_CLUSTER),
+    ...doubtOfReach(restore),
+  ];
 }
 
 const willRun = ({ skipped }: ObjectToRestore) => !skipped || skipped.by === 'operator';

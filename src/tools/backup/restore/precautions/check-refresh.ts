@@ -2,6 +2,7 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { asNote, asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { backupObjects } from '../../create/objects/backup-objects.ts';
@@ -11,8 +12,8 @@ import { CLAIM_SUBJECT, isSetName, type SetName } from '../../objects/set-name.t
 import { reachOfLiveCopy } from '../copies/reach.ts';
 import { refreshCommand } from '../request/restore-command.ts';
 import { checkCopiedDatabases } from './check-copied-databases.ts';
-import { REACHES_ORIGINAL } from './check-new-objects.ts';
-import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+import { doubtOfReach } from './check-new-objects.ts';
+import type { CheckedRestore } from './precaution.ts';
 
 export async function copiedDatabases(restore: CheckedRestore): Promise<Concern[]> {
   const { cluster, backup, decision, refresh, options, work } = restore;
@@ -50,8 +51,11 @@ export async function reachOfRefreshedCopy(restore: CheckedRestore): Promise<Con
   const message = isIsolated
     ? `namespace ${set.namespace} stays isolated; the data has the original's passwords`
     : `the data has the ${decision.isPromotion ? 'copy' : 'original'}'s passwords and addresses, and what is in volumes is not checked`;
-  const doubt = texts.length > 0 && !options.mayReachOriginal ? REACHES_ORIGINAL : undefined;
-  return [...texts.map(warning), { message, doubt }];
+  return [
+    ...texts.map((text) => asWarning('reaches-original', text)),
+    asNote('refreshed-copy', message),
+    ...(texts.length > 0 ? doubtOfReach(restore) : []),
+  ];
 }
 
 async function objectsOfCopy(

@@ -4,16 +4,17 @@ import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { quoted, quotedCommand } from '../../../../core/base/pure/command.ts';
+import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { membershipOf } from '../../../members/plan/membership.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { DNS_RULES } from '../isolated/isolation.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { refreshCommand } from '../request/restore-command.ts';
-import { REACHES_ORIGINAL } from './check-new-objects.ts';
-import type { CheckedRestore, Concern } from './precaution.ts';
+import { doubtOfReach } from './check-new-objects.ts';
+import type { CheckedRestore } from './precaution.ts';
 
 export async function replicasOfOriginal(restore: CheckedRestore): Promise<Concern[]> {
-  const { decision, selected, refresh, options } = restore;
+  const { decision, selected, refresh } = restore;
   const isIsolated = refresh ? refresh.isolation === 'complete' : restore.isIsolated;
   if (!isForCopy(decision) || isIsolated) return [];
   const concerns: Concern[] = [];
@@ -30,10 +31,9 @@ export async function replicasOfOriginal(restore: CheckedRestore): Promise<Conce
     });
     if (await restore.exists(policy)) continue;
     const risk = `the replicas of ${titleOf(set)} may connect to the primary of the ${decision.isPromotion ? 'copy' : 'original'}, because ${primary.database} keeps its address in the data, as ${primary.setting}`;
-    concerns.push({
-      message: `warning: ${risk}. Point that setting at their own primary${decision.isPromotion ? '' : cutOffAdvice(restore, policy)}`,
-      doubt: options.mayReachOriginal || decision.isPromotion ? undefined : REACHES_ORIGINAL,
-    });
+    const remedy = `Point that setting at their own primary${decision.isPromotion ? '' : cutOffAdvice(restore, policy)}`;
+    concerns.push(asWarning('replicas-of-original', risk, { object: titleOf(set), remedy }));
+    if (!decision.isPromotion) concerns.push(...doubtOfReach(restore));
   }
   return concerns;
 }

@@ -4,11 +4,12 @@ import { keyOf, namespaceOf, type KubernetesObject } from '../../../../core/api/
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { services } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { BEFORE_NAME, linesOf } from '../copies/setting-lines.ts';
 import { mayBeBesideOriginal } from './check-new-objects.ts';
-import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+import type { CheckedRestore } from './precaution.ts';
 
 const SEPARATOR = new RegExp(String.raw`${BEFORE_NAME}|[^\d.]`, 'i');
 
@@ -36,7 +37,8 @@ export async function serviceIps(restore: CheckedRestore): Promise<Concern[]> {
     const found = serviceIpsIn(object, live?.items ?? []);
     if (found.length > 0 && !(await exists(object))) texts.push(...found);
   }
-  if (texts.length === 0 || options.mayReachOriginal) return texts.map(warning);
+  if (texts.length === 0 || options.mayReachOriginal)
+    return texts.map((text) => asWarning('service-ips', text));
   const message = `the copy would connect to the original, so nothing was changed: ${texts.join('; ')}`;
   const action = 'use --isolated with --new-namespace, or add --may-reach-original';
   throw new OrdinalError('ORD_RESTORE_REACH', message, { action });

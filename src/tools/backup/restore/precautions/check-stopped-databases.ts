@@ -5,6 +5,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
+import { asLoss, asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { findStrayDatabases } from '../../../stops/find-stray-databases.ts';
 import { actionsOn } from '../../../stops/plan/finding-states.ts';
 import { lossOnStop } from '../../../stops/plan/lost-data.ts';
@@ -13,13 +14,14 @@ import { readDataOutside } from '../../../stops/read-databases.ts';
 import { examineStops } from '../../../stops/review-stops.ts';
 import { byNamespace, podsUsing } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { claimsOf, emptyInBackup, spareEmptyWorkloads } from '../in-place/empty-workloads.ts';
 import { planInPlace } from '../in-place/in-place-plan.ts';
 import { planMember } from '../in-place/restore-member.ts';
 import type { RestoredMember } from '../in-place/restored-members.ts';
 import { planAfterRollout } from '../in-place/unsafe-stops.ts';
 import { setOfMember } from '../request/set-of-member.ts';
-import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+import type { CheckedRestore } from './precaution.ts';
 
 export async function databasesOutsideClaims(restore: CheckedRestore): Promise<Concern[]> {
   const { extent } = restore.decision;
@@ -36,11 +38,14 @@ export async function databasesOutsideClaims(restore: CheckedRestore): Promise<C
     const found = restore.isDryRun
       ? await readDataOutside(client, stopped)
       : await examineStops(restore.cluster, stopped, restore.work);
-    concerns.push(...stopLossesOf(found).warnings.map(warning));
+    concerns.push(
+      ...stopLossesOf(found).warnings.map((text) => asWarning('data-not-on-pvc', text)),
+    );
     const lost = found.find((finding) => actionsOn(finding).stop === 'ask');
     if (lost) {
       const { message, action } = lossOnStop(lost.pod, lost.outside);
-      concerns.push({ loss: { reason: message + basisText(lost), advice: action } });
+      const details = { object: titleOf(lost.pod), remedy: action };
+      concerns.push(asLoss('data-not-on-pvc', message + basisText(lost), details));
     } else concerns.push(...(await strayDatabases(stopped, restore)));
   }
   return concerns;
@@ -52,7 +57,10 @@ async function strayDatabases(pods: readonly Pod[], restore: CheckedRestore): Pr
   if (found.length === 0) return [];
   const claims = await claimsToReplace(restore);
   const lost = found.find(({ pod }) => claimNames(pod).some((claim) => claims.includes(claim)));
-  return lost ? [{ loss: { reason: lost.message, advice: lost.action } }] : [];
+  if (!lost) return [];
+  return [
+    asLoss('stray-database', lost.message, { object: titleOf(lost.pod), remedy: lost.action }),
+  ];
 }
 
 /** Without those of the workloads that are left running, because the backup is empty too. */

@@ -1,11 +1,13 @@
 // The precautions about PVCs that keep their names, and about their earlier volumes.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
+import { asDoubt, asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
+import { titleOf } from '../../objects/stored-objects.ts';
 import { droppedDataSources } from './data-sources.ts';
-import { warning, type CheckedRestore, type Concern } from './precaution.ts';
+import type { CheckedRestore } from './precaution.ts';
 import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
 import { restoredClaims } from './replaced-workloads.ts';
 
@@ -13,7 +15,8 @@ export async function lostDataSources({ decision, selected, exists }: CheckedRes
   if (decision.purpose === 'create-copy') return [];
   const concerns: Concern[] = [];
   for (const { object, text } of selected.flatMap(({ wanted }) => droppedDataSources(wanted)))
-    if (!(await exists(object))) concerns.push(warning(text));
+    if (!(await exists(object)))
+      concerns.push(asWarning('lost-data-source', text, { object: titleOf(object) }));
   return concerns;
 }
 
@@ -29,13 +32,14 @@ export async function newerReleasedVolumes({
   for (const { backup, wanted } of selected) {
     const claims = restoredClaims(wanted, decision);
     for (const volume of await usableReleasedVolumes(cluster.client, claims, backup.name)) {
-      const swapping = `warning: ${swapVolumeAdvice(volume, backup.objects)}`;
+      const swapping = swapVolumeAdvice(volume, backup.objects);
       const isMissing = extent.of === 'missing' && !(await exists(volume.claim));
-      concerns.push({
-        message: isMissing ? `warning: ${reserveVolumeAdvice(volume)}` : swapping,
-        doubt: 'a Released volume may have newer data',
-        afterwards: swapping,
-      });
+      const message = isMissing ? reserveVolumeAdvice(volume) : swapping;
+      const object = titleOf(volume.claim);
+      concerns.push(
+        asWarning('released-volume', message, { object, afterwards: swapping }),
+        asDoubt('released-volume', 'a Released volume may have newer data', { object }),
+      );
     }
   }
   return concerns;

@@ -1,5 +1,6 @@
 // What a precaution gets to see, and how it answers.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { Concern } from '../../../../core/base/pure/concern.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
@@ -36,23 +37,8 @@ export interface CheckedRestore extends PreparedRestore {
   readonly exists: (object: KubernetesObject) => Promise<boolean | undefined>;
 }
 
-export interface Concern {
-  /** Is printed at once, unless the loss refuses the restore. */
-  readonly message?: string;
-  /** Completes the question "Restore although …?". Without a terminal, the restore continues. */
-  readonly doubt?: string | undefined;
-  /** Needs a confirmation or `--allow-data-loss`. Without either, the restore is refused. */
-  readonly loss?: {
-    /** A clause that completes "Restore although …?" and "nothing was changed, because …". */
-    readonly reason: string;
-    /** What to do if the loss is not meant. */
-    readonly advice: string;
-  };
-  /** Is printed when the restore has ended. */
-  readonly afterwards?: string;
-}
-
-/** Changes nothing. It throws OrdinalError to refuse the restore. */
+/**
+ * Changes nothing. It throws OrdinalError for a refusal that no consent lifts. Only notes and warnings
+ * are printed, so a loss comes before the warning that explains it.
+ */
 export type Precaution = (restore: CheckedRestore) => Concern[] | Promise<Concern[]>;
-
-export const warning = (text: string): Concern => ({ message: `warning: ${text}` });

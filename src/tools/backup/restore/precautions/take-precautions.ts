@@ -1,5 +1,18 @@
 // What a restore refuses, reports or asks before it changes anything.
+import {
+  obtainConsent,
+  refuseUnconfirmable,
+  type ConsentWording,
+} from '../../../../core/base/consent.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import {
+  asDoubt,
+  asNote,
+  isLoss,
+  markedText,
+  needsConsent,
+  type Concern,
+} from '../../../../core/base/pure/concern.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
@@ -10,7 +23,6 @@ import { isForCopy, selectionOf } from '../plan/decide-restore.ts';
 import { objectsForRefresh } from '../prepare/open-refresh.ts';
 import type { PreparedRestore } from '../prepare/prepare-restore.ts';
 import { storedSubject } from '../request/open-backup.ts';
-import type { PrecautionOptions } from '../request/restore-options.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
 import { stoppedGalera } from './check-galera.ts';
 import { ignoredDumps } from './check-ignored-dump.ts';
@@ -29,7 +41,7 @@ import { serviceIps } from './check-service-ips.ts';
 import { databasesOutsideClaims } from './check-stopped-databases.ts';
 import { lostDataSources, newerReleasedVolumes } from './check-volumes.ts';
 import { warnOfFewerMembers } from './fewer-members.ts';
-import type { CheckedRestore, Concern, Precaution } from './precaution.ts';
+import type { CheckedRestore, Precaution } from './precaution.ts';
 import { readWorkloads } from './replaced-workloads.ts';
 import { reportOwners } from './report-owners.ts';
 
@@ -84,35 +96,25 @@ export async function takePrecautions(
   const concerns: Concern[] = [];
   for (const precaution of PRECAUTIONS) {
     for (const concern of await precaution(restore)) {
-      refuseUnconfirmableLoss(concern, options);
-      if (concern.message) work.warn(concern.message);
+      refuseUnconfirmable([concern], options, WORDING);
+      if (!needsConsent(concern)) work.warn(markedText(concern));
       concerns.push(concern);
     }
   }
-  await confirmConcerns(concerns, options);
-  return concerns.flatMap(({ afterwards }) => afterwards ?? []);
+  const lossesFirst = concerns.toSorted((a, b) => Number(isLoss(b)) - Number(isLoss(a)));
+  await obtainConsent(lossesFirst, options, WORDING);
+  return concerns.flatMap(({ afterwards }) => (afterwards ? `warning: ${afterwards}` : []));
 }
 
-function refuseUnconfirmableLoss({ loss }: Concern, options: PrecautionOptions): void {
-  if (!loss || options.allowDataLoss || options.confirm) return;
-  const action = `${loss.advice}. To restore anyway, confirm it in a terminal, or add --allow-data-loss`;
-  throw new OrdinalError('ORD_DATA_LOSS', `nothing was changed, because ${loss.reason}`, {
-    action,
-  });
-}
-
-async function confirmConcerns(concerns: readonly Concern[], options: PrecautionOptions) {
-  const losses = options.allowDataLoss ? [] : concerns.flatMap(({ loss }) => loss?.reason ?? []);
-  const doubts = concerns.flatMap(({ doubt }) => doubt ?? []);
-  const reasons = new Set([...losses, ...doubts]);
-  if (reasons.size === 0 || !options.confirm) return;
-  const answer = await options.confirm(`Restore although ${[...reasons].join(', and ')}?`, {
-    losses,
-    doubts,
-  });
-  if (!answer)
-    throw new OrdinalError('ORD_RESTORE_DECLINED', 'the restore was declined, and changed nothing');
-}
+const WORDING: ConsentWording = {
+  question: (reasons) => `Restore although ${reasons.join(', and ')}?`,
+  refusal: ({ message, remedy }) =>
+    new OrdinalError('ORD_DATA_LOSS', `nothing was changed, because ${message}`, {
+      action: `${remedy}. To restore anyway, confirm it in a terminal, or add --allow-data-loss`,
+    }),
+  declined: () =>
+    new OrdinalError('ORD_RESTORE_DECLINED', 'the restore was declined, and changed nothing'),
+};
 
 function objectsOf({
   decision,
@@ -145,13 +147,12 @@ function objectsOf({
 
 function onlyMember({ decision, options }: CheckedRestore): Concern[] {
   if (options.ordinal === undefined || decision.extent.of === 'member') return [];
-  return [
-    { message: 'this is the only member of its database, so it is restored as with --in-place' },
-  ];
+  const message = 'this is the only member of its database, so it is restored as with --in-place';
+  return [asNote('only-member', message)];
 }
 
 function smallerBackup({ isSmaller }: CheckedRestore): Concern[] {
-  return isSmaller ? [{ doubt: 'an earlier backup has much more data' }] : [];
+  return isSmaller ? [asDoubt('smaller-backup', 'an earlier backup has much more data')] : [];
 }
 
 async function unmountedClaims({ cluster, created, decision }: CheckedRestore) {

@@ -1,4 +1,5 @@
 // The options of a restore.
+import type { Confirm } from '../../../../core/base/consent.ts';
 import type { BlockerOptions } from '../blockers/blockers.ts';
 import type { Exclusions } from '../objects/excluded-objects.ts';
 import type { OpenBackupOptions } from './open-backup.ts';
@@ -48,11 +49,5 @@ export interface PrecautionOptions {
   /** Restores without asking although data may be lost, as when a copy replaces its original. */
   readonly allowDataLoss?: boolean | undefined;
   /** Is called after warnings that the user should read first. False ends the restore. */
-  readonly confirm?: ((question: string, reasons: RestoreReasons) => Promise<boolean>) | undefined;
-}
-
-/** The parts of a question. Each is a clause that completes "Restore although …?". */
-export interface RestoreReasons {
-  readonly losses: readonly string[];
-  readonly doubts: readonly string[];
+  readonly confirm?: Confirm | undefined;
 }
