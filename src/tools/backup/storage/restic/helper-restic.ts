@@ -74,6 +74,8 @@ export interface HelperCall {
    * other errors out of the output.
    */
   readonly expected?: readonly string[];
+  /** A script that precedes each run of restic, also one that is repeated. */
+  readonly before?: string;
   /** See `runWithDelayedRead`. */
   readonly gate?: string | undefined;
 }
@@ -110,6 +112,7 @@ function resticScript(variables: ResticVariables, words: readonly string[], call
     `${without(patterns)} | tail -n 20`,
   ];
   return `${call.outputTo || call.gate ? HEARTBEAT : ''}
+${call.before ?? ''}
 ${settings.join('\n')}
 export RESTIC_CACHE_DIR=/tmp/ordinal-restic-$(id -u) RESTIC_PROGRESS_FPS=0.5 GOMAXPROCS=2 GOMEMLIMIT=${HEAP_LIMIT}
 cd ${call.directory ?? '/'} && errors=$(mktemp) || exit

@@ -37,6 +37,7 @@ import { isDamaged, dumpSnapshotArguments } from './repositories.ts';
 import { visitSnapshot } from './restic-files.ts';
 import type { ResticStore } from './restic-store.ts';
 import { restoreOutcomeOf, EXPECTED_ERRORS } from './restore-errors.ts';
+import { unlinkSharedInodesScript } from './shared-inodes.ts';
 
 /** Throws unless restic has succeeded: `ORD_BACKUP_DAMAGED` if the data is the cause. */
 type Judge = (outcome: ExecOutcome, volume: StoredVolumeFiles, what: string) => Promise<void>;
@@ -169,6 +170,7 @@ async function write(
     await outputOf(shell, zeros);
     return;
   }
+  const excluded = ['lost+found', ...(await reportStorageEntries(shell, { path, claim }, work))];
   const words = [
     'restore',
     '--no-lock',
@@ -176,15 +178,16 @@ async function write(
     `--target=${path}`,
     '--overwrite=always',
     ...(mayEmpty ? ['--delete'] : []),
-    ...['lost+found', ...(await reportStorageEntries(shell, { path, claim }, work))].map(
-      (name) => `--exclude=/${name}`,
-    ),
+    ...excluded.map((name) => `--exclude=/${name}`),
     '--exclude-xattr=security.selinux',
     // `--sparse` is used only if the original files were sparse. Otherwise it would turn space that
     // a database has preallocated for its log into holes.
     ...(diskBytes < bytes * SPARSE_SHARE ? ['--sparse'] : []),
   ];
-  const restore = () => restic(words, { what: `writing PVC ${claim}`, expected: EXPECTED_ERRORS });
+  // A new volume needs this too, because a run that has failed may have linked an incomplete file.
+  const before = unlinkSharedInodesScript(path, excluded);
+  const restore = () =>
+    restic(words, { what: `writing PVC ${claim}`, expected: EXPECTED_ERRORS, before });
   // restic does not delete old files when it restores an empty snapshot, so the volume is emptied
   // here.
   if (mayEmpty && bytes === 0) await outputOf(shell, emptyVolumeScript(path, 'tar'));
