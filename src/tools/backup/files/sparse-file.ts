@@ -1,5 +1,4 @@
-// Places the data of a sparse file, as GNU tar stores it: a map in decimal lines, which is padded
-// to whole blocks, and then the data of each region.
+// Places the data of a sparse file, and leaves its holes unwritten.
 import { paddingOf } from '../../../core/archive/tar-entry.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 
@@ -7,10 +6,32 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 const MAP_BYTES_MAX = 32 * 2 ** 20;
 const NEWLINE = 0x0a;
 
-/** Returns a function that takes the stored bytes in order. */
+/** A block of most file systems, and so the smallest hole. */
+const ZEROS = Buffer.alloc(4096);
+
+type WriteAt = (piece: Buffer, position: number) => void;
+
+/** Writes a piece that belongs at `position`, except for the blocks in which it has only zeros. */
+export function writeWithoutZeros(piece: Buffer, position: number, writeAt: WriteAt): void {
+  let start = 0;
+  for (let at = 0; at < piece.length;) {
+    const end = Math.min(at + ZEROS.length - ((position + at) % ZEROS.length), piece.length);
+    if (piece.compare(ZEROS, 0, end - at, at, end) === 0) {
+      if (at > start) writeAt(piece.subarray(start, at), position + start);
+      start = end;
+    }
+    at = end;
+  }
+  writeAt(piece.subarray(start), position + start);
+}
+
+/**
+ * Returns a function that takes the bytes in order, as GNU tar stores them: a map in decimal lines,
+ * which is padded to whole blocks, and then the data of each region.
+ */
 export function sparseWriter(
   { name, bytes }: { readonly name: string; readonly bytes: number },
-  writeAt: (piece: Buffer, position: number) => void,
+  writeAt: WriteAt,
 ): (piece: Buffer) => void {
   /** The number of regions, and then the position and the length of each. */
   const numbers: number[] = [];

@@ -16,7 +16,7 @@ import { resolve } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { staysInside, displayPath } from '../format/file-paths.ts';
 import type { FileSink, BackupArchiveEntry } from '../format/visit-archive.ts';
-import { sparseWriter } from './sparse-file.ts';
+import { sparseWriter, writeWithoutZeros } from './sparse-file.ts';
 
 /** Thrown when one entry cannot be created. The extraction continues with the other entries. */
 export class EntryRefusedError extends Error {}
@@ -64,7 +64,7 @@ export class TargetFolder {
   }
 
   /** The file belongs to this user, so it does not keep set-user-ID and set-group-ID bits. */
-  addFile({ path, attributes, sparse, bytes }: BackupArchiveEntry): FileSink {
+  addFile({ path, attributes, sparse, bytes, hasHolesAsZeros }: BackupArchiveEntry): FileSink {
     if (sparse && (sparse['major'] !== '1' || !Number.isSafeInteger(bytes))) {
       throw new EntryRefusedError('it is a sparse file in an unknown format');
     }
@@ -77,8 +77,8 @@ export class TargetFolder {
     };
     let length = 0;
     const append = (piece: Buffer) => {
-      // Most of a raw volume is usually empty.
-      if (bytes !== undefined || piece.some((byte) => byte !== 0)) writeAt(piece, length);
+      if (hasHolesAsZeros) writeWithoutZeros(piece, length, writeAt);
+      else writeAt(piece, length);
       length += piece.length;
     };
     return {

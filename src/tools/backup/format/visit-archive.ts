@@ -20,6 +20,8 @@ export interface BackupArchiveEntry extends Pick<
    * read.
    */
   readonly bytes: number | undefined;
+  /** The backup does not record holes, so each block of zeros may have been one. */
+  readonly hasHolesAsZeros?: boolean;
 }
 
 export interface FileSink {
@@ -41,7 +43,7 @@ export interface ArchiveVisitOptions {
 
 export function rawEntry(root: string, bytes?: number): BackupArchiveEntry {
   const attributes = { mode: 0o600, uid: 0, gid: 0, mtime: '' };
-  return { root, path: root, type: 'file', linkName: '', attributes, bytes };
+  return { root, path: root, type: 'file', linkName: '', attributes, bytes, hasHolesAsZeros: true };
 }
 
 /**

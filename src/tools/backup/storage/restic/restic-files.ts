@@ -9,7 +9,9 @@ import {
   rawEntry,
   type BackupArchiveEntry,
   type ArchiveVisitOptions,
+  type FileSink,
 } from '../../format/visit-archive.ts';
+import { ListedFiles } from './listed-files.ts';
 import { lineReader, messageOf, type ResticMessage } from './outcome.ts';
 import type { LocalRestic } from './repositories.ts';
 
@@ -33,39 +35,39 @@ export async function visitSnapshot(source: Source, visit: ArchiveVisitOptions):
   const { root, begin, needsData } = visit;
   const dump = async (path: string, onStdout: (piece: Buffer) => void) =>
     await check(await restic(['dump', '--no-lock', snapshot.id, path], { onStdout }));
-  const copy = async (entry: BackupArchiveEntry, path: string) => {
-    const sink = begin(entry);
-    if (sink && entry.type === 'file') await dump(path, (piece) => sink.write(piece));
+  const copy = async (path: string, sink: FileSink | undefined) => {
+    if (sink) await dump(path, (piece) => sink.write(piece));
     sink?.end();
   };
-  if (snapshot.kind === 'raw') return await copy(rawEntry(root, snapshot.bytes), `/${RAW_FILE}`);
+  if (snapshot.kind === 'raw')
+    return await copy(`/${RAW_FILE}`, begin(rawEntry(root, snapshot.bytes)));
   const paths = outermost(visit);
   const nodes: ResticMessage[] = [];
-  const onNode = lineReader((line) => {
+  const files = new ListedFiles(begin);
+  const onStdout = lineReader((line) => {
     const node = messageOf(line);
     if (node?.['message_type'] !== 'node') return;
-    if (!needsData) begin(entryOf(node, root));
-    else if (paths.includes(String(node['path']))) nodes.push(node);
+    if (!needsData) return void begin(entryOf(node, root));
+    files.addListed(entryOf(node, root), line);
+    if (paths.includes(String(node['path']))) nodes.push(node);
   });
   const isWhole = paths.includes('/');
   if (isWhole) begin({ ...rawEntry(root), type: 'directory' });
-  if (!needsData || !isWhole) {
-    // `restic ls` reports an entry when its parent directory is listed.
-    const listed = needsData ? paths.map((path) => posix.dirname(path)) : ['--recursive', ...paths];
-    await check(await restic(['ls', '--no-lock', snapshot.id, ...listed], { onStdout: onNode }));
-  }
+  await check(
+    await restic(['ls', '--no-lock', snapshot.id, '--recursive', ...paths], { onStdout }),
+  );
   if (!needsData) return;
   for (const node of isWhole ? [{ path: '/', type: 'dir' }] : nodes) {
     const entry = entryOf(node, root);
     const path = String(node['path']);
-    if (entry.type === 'directory') {
+    if (entry.type === 'file') await copy(path, files.beginDumped(entry));
+    else if (entry.type === 'symlink')
+      begin({ ...entry, linkName: await targetOfLink(source, path) });
+    else if (entry.type === 'directory') {
       if (!isWhole) begin(entry);
-      const reader = archiveVisitor(visit);
+      const reader = archiveVisitor({ ...visit, begin: files.beginDumped });
       await dump(path, (piece) => reader.write(piece));
       reader.end();
-    } else {
-      const linkName = entry.type === 'symlink' ? await targetOfLink(source, path) : '';
-      await copy({ ...entry, linkName }, path);
     }
   }
 }
