@@ -3,6 +3,7 @@ import { unescape } from 'node:querystring';
 import { Readable } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
 import { Agent, buildConnector, type Dispatcher } from 'undici';
+import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { withPlainParser } from '../../../../core/client/connection/plain-parser.ts';
@@ -15,10 +16,12 @@ import {
 } from '../../../../core/client/outage.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { readStreamUpTo } from '../../format/bounded-read.ts';
-import { digestsOf, type FileContent } from '../../format/content.ts';
+import { digestsOf, piecesOf, type FileContent } from '../../format/content.ts';
 import { certificateAdvice } from '../certificate-advice.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
+import { StallLimits, type StallLimit, type StallOptions } from './stall-limits.ts';
+import { StallError, StallWatch } from './stall-watch.ts';
 
 export interface S3Object {
   readonly key: string;
@@ -115,47 +118,37 @@ interface Answer {
  */
 const reached = new Set<string>();
 
+type S3Patience = OutageOptions & StallOptions;
+
 /**
  * Creates a client for one bucket. With `patience`, requests keep retrying through an outage,
  * provided that the bucket has responded before.
  */
-export function s3Client(bucket: string, settings: S3Settings, patience?: OutageOptions): S3Client {
+export function s3Client(bucket: string, settings: S3Settings, patience?: S3Patience): S3Client {
   const outages = new OutageRetrier(`the bucket ${bucket}`, patience ?? operationContextOf({}));
-  const { environment } = settings;
+  const stalls = new StallLimits(patience ?? {});
   let { region } = settings;
   let endpoint = endpointOf(bucket, settings);
   let dispatcher: Promise<Dispatcher> | undefined;
-  const once = async (wanted: Call, credentials: S3Credentials, what: string) => {
-    const { method, key = '', query = {}, headers = {}, body, digest } = wanted;
-    const path = key.split('/').map(encodeS3).join('/');
-    const search = Object.entries(query).map(([name, value]) => `${name}=${encodeS3(value)}`);
-    const url = new URL(`${endpoint}/${path}${search.length > 0 ? `?${search.join('&')}` : ''}`);
-    const request = { method, url, headers, body: Buffer.alloc(0), digest };
-    dispatcher ??= createS3Dispatcher(url, environment);
-    const answer = await (
-      await dispatcher
-    ).request({
-      origin: url.origin,
-      path: `${url.pathname}${url.search}`,
-      method: method as Dispatcher.HttpMethod,
-      headers: await signS3(request, credentials, systemClock.now()),
-      body: body ? sendable(body) : null,
-    });
-    const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
-    const content = await readStreamUpTo(answer.body, bytesMax);
-    if (!content) throw new ResponseTooLarge(what, bytesMax);
-    return { code: answer.statusCode, body: content, headers: answer.headers };
-  };
-  const attempt = async (wanted: Call, what: string): Promise<Answer> => {
+  const attempt = async (wanted: Call, what: string, limit: StallLimit): Promise<Answer> => {
     const credentials = { ...(await settings.credentials()), region };
-    const answer = await once(wanted, credentials, what).catch((cause: unknown) => {
+    const url = urlOf(endpoint, wanted);
+    dispatcher ??= createS3Dispatcher(url, settings.environment);
+    const request = { ...wanted, url, credentials, what, stallMs: limit.nextMs() };
+    const sending = dispatcher.then((ready) => send(ready, request));
+    const answer = await sending.catch((cause: unknown) => {
       if (cause instanceof ResponseTooLarge) throw cause;
       const message = `${what}: ${errorMessage(cause)}`;
+      if (cause instanceof StallError) {
+        if (!limit.mayRepeat(cause)) throw timedOut(what, patience?.timeoutMs ?? cause.silentMs);
+        patience?.warn(message);
+      }
       const action = certificateAdvice(message, 'NODE_EXTRA_CA_CERTS');
       throw new ServerUnavailableError(
         new OrdinalError('ORD_S3', message, { cause, ...(action && { action }) }),
       );
     });
+    stalls.noteAnswer();
     const home = regionIn(answer);
     if (home && home !== credentials.region) {
       // Only the region is taken from the answer, so a request never goes to another service.
@@ -166,17 +159,61 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
   };
   return requestsWith(bucket, async (wanted) => {
     const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;
-    const waits = patience && reached.has(endpoint) && !wanted.headers?.['x-amz-copy-source'];
-    const limitMs = waits ? OUTAGE_MS_MAX : SHORT_RETRY_MS_MAX;
-    const answer = await outages.outlast(() => attempt(wanted, what), limitMs);
+    const isCopy = wanted.headers?.['x-amz-copy-source'] !== undefined;
+    const waits = patience && reached.has(endpoint) && !isCopy;
+    const outageMs = waits ? OUTAGE_MS_MAX : SHORT_RETRY_MS_MAX;
+    const limitMs = Math.min(outageMs, patience?.timeoutMs ?? Infinity);
+    const limit = isCopy ? stalls.forCopy() : stalls.forTransfer();
+    const answer = await outages.outlast(() => attempt(wanted, what, limit), limitMs);
     if (answer.code < 300) reached.add(endpoint);
     else if (answer.code !== 404) throw new S3Refusal(what, answer);
     return answer;
   });
 }
 
-const sendable = (body: FileContent) =>
-  Buffer.isBuffer(body) ? body : Readable.from(body.pieces(), { objectMode: false });
+const timedOut = (what: string, timeoutMs: number) =>
+  new OrdinalError('ORD_S3', `${what}: timed out after ${humanDuration(timeoutMs)}`, {
+    action: 'check the connection to the bucket, or raise --timeout',
+  });
+
+function urlOf(endpoint: string, { key = '', query = {} }: Call): URL {
+  const path = key.split('/').map(encodeS3).join('/');
+  const search = Object.entries(query).map(([name, value]) => `${name}=${encodeS3(value)}`);
+  return new URL(`${endpoint}/${path}${search.length > 0 ? `?${search.join('&')}` : ''}`);
+}
+
+interface Request extends Call {
+  readonly url: URL;
+  readonly credentials: S3Credentials;
+  readonly what: string;
+  readonly stallMs: number;
+}
+
+/** Throws StallError and ResponseTooLarge, besides the errors of the network. */
+async function send(dispatcher: Dispatcher, wanted: Request): Promise<Answer> {
+  const { method, url, headers = {}, body, digest } = wanted;
+  const request = { method, url, headers, body: Buffer.alloc(0), digest };
+  const signed = await signS3(request, wanted.credentials, systemClock.now());
+  const watch = new StallWatch(wanted.stallMs, signed['authorization']!);
+  try {
+    const answer = await dispatcher.request({
+      origin: url.origin,
+      path: `${url.pathname}${url.search}`,
+      method: method as Dispatcher.HttpMethod,
+      headers: signed,
+      body: body ? Readable.from(watch.watching(piecesOf(body)), { objectMode: false }) : null,
+      signal: watch.signal,
+      headersTimeout: 0,
+      bodyTimeout: 0,
+    });
+    const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
+    const content = await readStreamUpTo(watch.watching(answer.body), bytesMax);
+    if (!content) throw new ResponseTooLarge(wanted.what, bytesMax);
+    return { code: answer.statusCode, body: content, headers: answer.headers };
+  } finally {
+    watch.stop();
+  }
+}
 
 type Caller = (wanted: Call) => Promise<Answer>;
 
