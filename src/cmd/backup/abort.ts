@@ -33,11 +33,11 @@ export async function abort(
   const namespace = target?.namespace ?? options.namespace;
   const cluster = openCluster({ ...options, ...(namespace && { namespace }) });
   announceChange('calling off the restore', cluster);
-  const restores = await abortRestores(
-    cluster,
-    set,
-    operationContextOf(backupReadOptionsOf(first, set, options)),
-  );
+  const restores = await abortRestores(cluster, set, {
+    ...operationContextOf(backupReadOptionsOf(first, set, options)),
+    ...(named !== first && { from: first }),
+    environment: process.env,
+  });
   const results = restores.map((restore) => {
     const aborted = restore.data === 'untouched';
     const steps = (aborted ? [] : finishOrUndoInstructions(restore)).map(stepWriter(options));

@@ -51,7 +51,7 @@ import {
   selectBackupsToList,
 } from '../../tools/backup/retention/select-listed.ts';
 import { isOnlySmaller } from '../../tools/backup/retention/volume-loss.ts';
-import { openLocation } from '../../tools/backup/storage/open-location.ts';
+import { openLocation, type OpenedLocation } from '../../tools/backup/storage/open-location.ts';
 import {
   printJson,
   printFitted as print,
@@ -139,7 +139,7 @@ export async function printBackups(
     warn('this check counts the backups of several clusters; --this-cluster counts only one');
   const counting = { all: inOrder, policy: options, source: from };
   for (const warning of backup ? [] : manyHoldsWarnings(counted.judged, counting)) warn(warning);
-  const limit = { nowMs, maxAgeMs, scopes: counted.scopes, verified, all };
+  const limit = { nowMs, maxAgeMs, scopes: counted.scopes, verified, all, place };
   await checkAge(counted.judged, limit, options);
 }
 
@@ -169,7 +169,7 @@ async function identityOfCluster(options: ClusterOptions): Promise<ClusterIdenti
 
 async function checkAge(
   backups: readonly DescribedBackup[],
-  limit: AgeLimit,
+  limit: AgeLimit & Pick<OpenedLocation, 'place'>,
   policy: RetentionPolicy,
 ) {
   for (const warning of smallerVolumeWarnings(backups, limit)) warn(warning);

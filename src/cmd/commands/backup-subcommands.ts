@@ -69,7 +69,9 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
       .action(run(async () => (await import('../backup/backup-files.ts')).extract)),
   release: (command) =>
     command
-      .description('let retention delete a backup that is held because data was lost after it')
+      .description(
+        'let retention delete a backup that is held because data was lost after it, or for a restore that you have given up',
+      )
       .argument(
         '<backup>',
         `${LOCATION_HELP}, followed by / and the name of the backup; with -n, omit the name for all backups`,

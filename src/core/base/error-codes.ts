@@ -413,7 +413,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_BACKUP_NAME: {
       cause:
-        'The target of a new backup is the name of a backup, or looks like an object or a remote location.',
+        'The target of a new backup is the name of a backup, or looks like an object or a remote location. Or other commands have taken each name that it tried.',
       remedy:
         'Specify a folder or an S3 bucket first. Begin the path with `./` if you mean a new folder with such a name.',
     },

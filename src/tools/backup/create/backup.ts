@@ -55,7 +55,11 @@ async function backUpOnce(cluster: OpenCluster, options: Attempt, work: Operatio
       return content;
     };
     const wanted = { ...options, cluster, source: target, set: set && setKeyOf(set), collect };
-    return writeBackup(place, { ...wanted, objects: selected.objects }, work);
+    return writeBackup(
+      place,
+      { ...wanted, objects: selected.objects, client: cluster.client },
+      work,
+    );
   }).catch((error: unknown) => {
     throw explainFullTarget(error, target);
   });

@@ -143,7 +143,7 @@ function parseInfo(text: Buffer): BackupInfo | undefined {
     const { value } = parseYaml(text);
     if (!isJsonObject(value) || typeof value['format'] !== 'number') return undefined;
     const fields = ['leftOut', 'notes', 'claimsWithoutData', 'divided', 'recipients', 'covers'];
-    const lists = fields.map((field) => value[field]);
+    const lists = [...fields, 'unsharedWith'].map((field) => value[field]);
     const isValid = lists.every((list) => list === undefined || Array.isArray(list));
     return isValid && hasValidHistory(value) ? (value as unknown as BackupInfo) : undefined;
   } catch {

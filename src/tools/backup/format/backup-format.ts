@@ -27,7 +27,14 @@ export const HOLD_RELEASED_FILE = 'released.json';
  * hold. Earlier versions ignore the file, and keep the backup.
  */
 export const RELEASED_NAMESPACES_FILE = 'released-namespaces.txt';
-export const AMENDED_FILES = [VERIFICATION_FILE, HOLD_RELEASED_FILE, RELEASED_NAMESPACES_FILE];
+/** The restores of the backup that are not known to have ended. SHA256SUMS does not list it. */
+export const RESTORES_FILE = 'restores.json';
+export const AMENDED_FILES = [
+  VERIFICATION_FILE,
+  HOLD_RELEASED_FILE,
+  RELEASED_NAMESPACES_FILE,
+  RESTORES_FILE,
+];
 
 /** The format of new backups outside restic. Such a backup is encrypted if it has recipients. */
 export const FORMAT = 4;
@@ -110,6 +117,8 @@ export interface BackupInfo {
   readonly breaks?: readonly HistoryBreak[];
   /** An earlier backup whose name has a later time, because a clock was wrong. */
   readonly takenAfter?: string;
+  /** The backups that were known to be damaged. This one shares no file with them. */
+  readonly unsharedWith?: readonly string[];
   /** The volumes of a backup in restic. */
   readonly snapshots?: readonly ResticSnapshot[];
 }
@@ -201,15 +210,17 @@ export const isInFuture = (name: string, nowMs: number) =>
 /**
  * The name of a new backup. It sorts after the other backups in the location even if their clocks
  * were a little ahead, because restores and `--keep` treat the last name as the newest backup.
+ * `offsetMs` then keeps the names of overlapping commands apart.
  */
 export function nextBackupName(
   created: string,
   set: string | undefined,
   others: readonly string[],
+  offsetMs = 0,
 ): string {
   const past = others.filter((name) => !isInFuture(name, Date.parse(created)));
   const lastMs = Math.max(-Infinity, ...past.map(timeOfName));
-  const ms = Math.max(Date.parse(created), lastMs + 1);
+  const ms = Date.parse(created) > lastMs ? Date.parse(created) : lastMs + 1 + offsetMs;
   return backupName(new Date(ms).toISOString(), set);
 }
 

@@ -1,5 +1,6 @@
 // The interface between backups and the location that stores them: a folder, a file, a bucket or
 // a restic repository.
+import { OrdinalError } from '../../../core/base/errors.ts';
 import { type Warn } from '../../../core/base/pure/warning.ts';
 import { sha256, ignoreDamaged } from './backup-format.ts';
 import type { FileContent } from './content.ts';
@@ -22,16 +23,27 @@ export interface BackupLocation {
   isArchived?(backup: string): Promise<boolean>;
   /** Does the check of `reuse` in advance. Only places that are cheap to read offer this. */
   checkAhead?(stored: BackupFileReference): Promise<unknown>;
-  /** `warn` receives problems that do not stop the backup. */
+  /** `warn` receives problems that do not stop the backup. May throw NameTakenError. */
   create(backup: string, warn?: Warn): Promise<BackupDraft>;
-  /** Adds or replaces a file of a finished backup that SHA256SUMS does not list. */
-  amend(backup: string, file: string, content: Buffer): Promise<void>;
+  /**
+   * Adds or replaces a file of a finished backup that SHA256SUMS does not list. Without content,
+   * the file is removed, or emptied where that is not possible.
+   */
+  amend(backup: string, file: string, content: Buffer | undefined): Promise<void>;
   /**
    * Deletes a backup. If the deletion is interrupted, the remaining files do not count as a backup.
    */
   remove(backup: string): Promise<void>;
   /** Absent: volumes are stored as archives among the files of a backup. */
   readonly engine?: ExternalVolumeStore;
+}
+
+export class NameTakenError extends OrdinalError {
+  constructor(backup: string) {
+    super('ORD_BACKUP_NAME', `another command has taken the name ${backup}`, {
+      action: 'run the backup again',
+    });
+  }
 }
 
 export interface BackupFileReference {

@@ -24,6 +24,9 @@ export interface Verification {
  */
 const MERE_TIMEOUT = 'the members did not become ready';
 
+/** The failure of a backup whose files are not what was written. */
+export const DAMAGE_FAILURE = 'it is damaged';
+
 /** A damaged record counts for no passed verification, but its readable failures still count. */
 export async function readVerifications(
   place: BackupLocation,
@@ -87,6 +90,25 @@ export async function storeFailure(
   const message = `${error.message}. This failure could not be stored with the backup (${refusal}), so \`backup list\` still counts it as good, and a restore may pick it`;
   const action = `delete the backup ${subject.backup}, or verify it again with write access to its location; until then, add the name of an earlier backup to the source of every restore`;
   return new OrdinalError(error.code, message, { action, cause: error });
+}
+
+/**
+ * Like `storeFailure`, and keeps later backups from relying on the damaged data. `namespace` is
+ * that of the damaged volume, and undefined for the files that describe the backup.
+ */
+export async function storeDamage(
+  subject: Subject & { readonly namespace: string | undefined },
+  error: OrdinalError,
+  { warn }: OperationContext,
+): Promise<OrdinalError> {
+  const reported = await storeFailure(subject, DAMAGE_FAILURE, error);
+  await subject.place.engine?.markDamaged(subject.namespace).catch((cause: unknown) => {
+    warn(
+      `new backups may reuse the damaged data: ${errorMessage(cause)}`,
+      'verify the backup again with write access to its location',
+    );
+  });
+  return reported;
 }
 
 export async function storeSuccess(subject: Subject, { warn }: OperationContext): Promise<void> {

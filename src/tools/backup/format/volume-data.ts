@@ -142,6 +142,8 @@ export interface MaintenanceResult {
 export interface ExternalVolumeStore {
   writer(backup: string, tally: WriteTotals, cluster: OpenCluster): VolumeWriter;
   reader(backup: { readonly name: string; readonly info: BackupInfo }): VolumeReader;
+  /** Has later backups of the namespace read back. Undefined stands for the descriptions. */
+  markDamaged(namespace: string | undefined): Promise<void>;
   /** Frees the space of deleted backups, and checks a share of the data. */
   maintain(namespace: string | undefined): Promise<MaintenanceResult[]>;
 }

@@ -36,7 +36,9 @@ import {
 } from '../plan/unfinished-restore.ts';
 import { suspensionPurposeOf, readUnfinishedRestores } from '../unfinished/read-unfinished.ts';
 import { removeBlocker, replacePendingPods, patchPod } from './blockers/blocker.ts';
+import { releaseAbortedSource } from './hold-source.ts';
 import { releaseMember } from './in-place/held-member.ts';
+import type { RestoreOptions } from './request/restore-options.ts';
 
 /**
  * Returns the unfinished restores that it has found. It aborts only those whose data is
@@ -45,7 +47,7 @@ import { releaseMember } from './in-place/held-member.ts';
 export async function abortRestores(
   cluster: OpenCluster,
   set: string | undefined,
-  work: OperationContext,
+  work: OperationContext & Partial<Pick<RestoreOptions, 'from' | 'environment'>>,
 ): Promise<UnfinishedRestore[]> {
   const { client } = cluster;
   const { kind, namespace = cluster.namespace } =
@@ -62,8 +64,10 @@ export async function abortRestores(
       'check -n; to undo a restore that has finished, restore the backup that `ordinal backup list SOURCE` shows as "replaced data"';
     throw new OrdinalError('ORD_RESTORE_ABORT', message, { action });
   }
-  for (const restore of restores.filter(({ data }) => data === 'untouched'))
+  for (const restore of restores.filter(({ data }) => data === 'untouched')) {
     await abortRestore(cluster, restore, work);
+    await releaseAbortedSource(client, { restore, typed: work }, work);
+  }
   return restores;
 }
 

@@ -10,6 +10,7 @@ import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { assertClaimsStillExist } from './claims/claim-identity.ts';
 import { noteOriginOnVolumes } from './claims/volume-origin.ts';
 import type { RestoreResult, UncheckedResult } from './creation/restore-result.ts';
+import { holdingSource } from './hold-source.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { restoreMember } from './in-place/restore-member.ts';
 import {
@@ -47,7 +48,9 @@ export async function decideAndRestore(
   if ('stored' in named)
     return { result: await restoreObject(cluster.client, named.stored, options) };
   const { prepared, afterwards } = await planRestore(cluster, named.options);
-  const { claims, ...result } = await write(cluster, prepared, work);
+  const { claims, ...result } = await holdingSource(given.client, { prepared, work }, () =>
+    write(cluster, prepared, work),
+  );
   if (result.hasWritten) await noteOriginOnVolumes(cluster.client, claims);
   await assertClaimsStillExist(cluster.client, claims, result.member && result.backup);
   for (const warning of afterwards) work.warn(warning);

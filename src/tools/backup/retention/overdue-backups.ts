@@ -1,7 +1,9 @@
 // `backup list --max-age` with --keep options: finds the backups that retention has left behind.
 import { isUsableBackup, isVerified, type DescribedBackup } from '../format/backup-description.ts';
 import { backupScopeOf, timeOfName } from '../format/backup-format.ts';
+import type { BackupLocation } from '../format/backup-location.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
+import { readRestoreHolds } from '../format/restore-holds.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
 import type { AgeLimit } from './backup-age.ts';
 import { planRemoval } from './plan-removal.ts';
@@ -20,7 +22,8 @@ export async function overdueBackups(
     verified,
     policy,
     all = backups,
-  }: AgeLimit & { readonly policy: RetentionPolicy },
+    place,
+  }: AgeLimit & { readonly policy: RetentionPolicy; readonly place?: BackupLocation },
 ): Promise<string[]> {
   const overdue: string[] = [];
   const due = backups.filter(({ name }) => hasRules(policy) && nowMs - timeOfName(name) > maxAgeMs);
@@ -37,9 +40,10 @@ export async function overdueBackups(
     );
     // Replaced data is not reported. It expires by age, and so may expire between two retention
     // runs.
-    overdue.push(
-      ...removable.filter((backup) => !backup.info?.previous).map((backup) => backup.name),
-    );
+    for (const backup of removable.filter((candidate) => !candidate.info?.previous)) {
+      const holds = place && (await readRestoreHolds(place, backup.name).catch(() => []));
+      if (!holds?.length) overdue.push(backup.name);
+    }
   }
   return overdue;
 }

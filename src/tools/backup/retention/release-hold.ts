@@ -1,4 +1,5 @@
-// `backup release`: lets retention delete the last backup before a break.
+// `backup release`: lets retention delete the last backup before a break, or the source of a
+// restore that was given up.
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
@@ -11,6 +12,7 @@ import {
 } from '../format/backup-format.ts';
 import type { BackupLocation } from '../format/backup-location.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
+import { readRestoreHolds, writeRestoreHolds } from '../format/restore-holds.ts';
 import { isPattern } from '../plan/namespace-patterns.ts';
 import type { OpenedLocation } from '../storage/open-location.ts';
 import { heldBackups } from './holds.ts';
@@ -45,6 +47,7 @@ export async function releaseHold(
       action: `replace SOURCE with the location of your backups; ${action}`,
     });
   }
+  const wasRestored = await releaseRestores(place, backup, namespace);
   const { isReleased, releasedNamespaces = [] } = found;
   const holders = new Set(
     heldBackups(all)
@@ -55,11 +58,23 @@ export async function releaseHold(
   const result = { released: backup, ...(others.length > 0 && { stillHeldFor: others }) };
   if (isReleased || releasedNamespaces.includes(namespace ?? '')) return result;
   if (holders.size === others.length) {
+    if (wasRestored) return result;
     const message = `the backup ${backup} is not held${namespace ? ` for namespace ${namespace}` : ''}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   await storeRelease(place, found, namespace ? [namespace] : undefined);
   return result;
+}
+
+/** Returns false if no restore holds the backup. A record that cannot be read is removed too. */
+async function releaseRestores(place: BackupLocation, backup: string, namespace?: string) {
+  const holds = await readRestoreHolds(place, backup).catch(() => undefined);
+  const left = (holds ?? []).filter(
+    ({ claims }) => namespace && !claims.some((claim) => namespaceIn(claim) === namespace),
+  );
+  if (left.length === holds?.length) return false;
+  await writeRestoreHolds(place, backup, left);
+  return true;
 }
 
 /**

@@ -16,7 +16,12 @@ import {
 import { readIntact, type BackupLocation } from '../format/backup-location.ts';
 import { planRemoval, type RetentionInput } from './plan-removal.ts';
 import { describeRelatedBackups } from './read-history.ts';
+import { restoreGuard, type GuardOptions } from './restore-guard.ts';
 import { hasRules, REPLACED_DATA_RETENTION_DAYS } from './retention.ts';
+
+interface RemovalOptions extends GuardOptions {
+  readonly isDryRun?: boolean | undefined;
+}
 
 /**
  * Deletes the expired backups. `refused` in the result lists those that the bucket still protects
@@ -24,22 +29,24 @@ import { hasRules, REPLACED_DATA_RETENTION_DAYS } from './retention.ts';
  */
 export async function removeExpiredBackups(
   place: BackupLocation,
-  retention: RetentionInput & { readonly isDryRun?: boolean | undefined },
+  retention: RetentionInput & RemovalOptions,
   work: OperationContext,
 ) {
-  const { policy, isDryRun } = retention;
-  const backups = hasRules(policy) ? await removable(place, retention, work) : [];
-  return await removeBackups(place, { backups, isDryRun }, work);
+  const backups = hasRules(retention.policy) ? await removable(place, retention, work) : [];
+  return await removeBackups(place, { ...retention, backups }, work);
 }
 
+/** Spares the source of an unfinished restore. */
 export async function removeBackups(
   place: BackupLocation,
-  { backups, isDryRun }: { backups: readonly DescribedBackup[]; isDryRun?: boolean | undefined },
+  { backups, isDryRun, ...options }: RemovalOptions & { backups: readonly DescribedBackup[] },
   work: OperationContext,
 ) {
   const deleted: string[] = [];
   const refused: string[] = [];
+  const isBeingRestored = restoreGuard(place, options, work);
   for (const { name, info } of backups) {
+    if (await isBeingRestored(name)) continue;
     try {
       if (!isDryRun) await place.remove(name);
       deleted.push(name);

@@ -18,7 +18,7 @@ import { readIntact, type BackupLocation } from '../format/backup-location.ts';
 import { openRegularFile, readRange } from '../format/bounded-read.ts';
 import { piecesOf, type FileContent } from '../format/content.ts';
 import { removeOnExit } from './cleanup/unfinished-files.ts';
-import { readFileOf, removeLeftDrafts, replaceFileDurably, syncFolder } from './folder-location.ts';
+import { amendFile, readFileOf, removeLeftDrafts, syncFolder } from './folder-location.ts';
 
 interface Part {
   readonly position: number;
@@ -90,7 +90,7 @@ export function fileLocation(path: string, nowMs: () => number): BackupLocation 
         },
       };
     },
-    amend: (backup, file, content) => replaceFileDurably(besideOf(backup, file), content),
+    amend: (backup, file, content) => amendFile(besideOf(backup, file), content),
     remove: () => removeBeside().then(() => rm(path, { force: true })),
   };
   return place;

@@ -15,6 +15,7 @@ import {
   type FileChecksums,
 } from '../format/backup-format.ts';
 import {
+  NameTakenError,
   readIntact,
   type BackupDraft,
   type BackupLocation,
@@ -80,7 +81,10 @@ export function folderLocation(root: string, nowMs: () => number): BackupLocatio
       await mkdir(root, { recursive: true, mode: 0o700 });
       await removeLeftDrafts(root, nowMs());
       const folder = draftOf(backup);
-      await mkdir(folder, { mode: 0o700 });
+      if (await exists(join(root, backup, SUMS_FILE))) throw new NameTakenError(backup);
+      await mkdir(folder, { mode: 0o700 }).catch((error: unknown) => {
+        throw systemErrorCode(error) === 'EEXIST' ? new NameTakenError(backup) : error;
+      });
       const endWatch = removeOnExit(folder);
       const draft = folderDraft({ place, root, backup, folder, check, nowMs });
       return {
@@ -89,7 +93,7 @@ export function folderLocation(root: string, nowMs: () => number): BackupLocatio
         abandon: () => draft.abandon().finally(endWatch),
       };
     },
-    amend: (backup, file, content) => replaceFileDurably(join(root, backup, file), content),
+    amend: (backup, file, content) => amendFile(join(root, backup, file), content),
     async remove(backup) {
       const draft = draftOf(backup);
       await rename(join(root, backup), draft);
@@ -239,8 +243,11 @@ async function writeDurably(path: string, content: FileContent): Promise<void> {
   }
 }
 
+export const amendFile = (path: string, content: Buffer | undefined) =>
+  content ? replaceFileDurably(path, content) : rm(path, { force: true });
+
 /** A reader sees the old content or the new one. */
-export async function replaceFileDurably(path: string, content: Buffer): Promise<void> {
+async function replaceFileDurably(path: string, content: Buffer): Promise<void> {
   const draft = `${path}.part`;
   await rm(draft, { force: true });
   await writeDurably(draft, content);

@@ -23,7 +23,12 @@ import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { readDescription } from '../format/backup-description.ts';
 import { DamagedBackup, scopeName, backupScopeOf, ignoreDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
-import { commandFailureOf, storeFailure, storeSuccess } from '../format/verifications.ts';
+import {
+  commandFailureOf,
+  storeDamage,
+  storeFailure,
+  storeSuccess,
+} from '../format/verifications.ts';
 import { knownObjectsOf } from '../objects/known-objects.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
@@ -158,7 +163,7 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
       const claims = backup.volumes
         .filter(({ files }) => files.includes(file))
         .map(({ claim }) => claim);
-      throw await storeFailure(affecting(claims), 'it is damaged', error);
+      throw await storeDamage({ ...affecting(claims), namespace: set.namespace }, error, work);
     }
     if (report.result !== 'failed') throw error;
     throw await storeFailure(affecting(findings.failedClaims), report.reason!, errorOf(report));
@@ -178,6 +183,7 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
       info,
       here: recordedIdentity(info),
       policy: options,
+      client: cluster.client,
       source: options.from.replace(`/${name}`, ''),
     },
     work,
@@ -284,18 +290,12 @@ function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {
  */
 async function storeUnreadable(error: DamagedBackup, options: VerifyOptions) {
   const { backup } = error;
-  const { place } = await openLocation(
-    options.from,
-    options.environment ?? {},
-    operationContextOf(options),
-  );
+  const work = operationContextOf(options);
+  const { place } = await openLocation(options.from, options.environment ?? {}, work);
   const { info } = (await readDescription(place, backup).catch(ignoreDamaged)) ?? {};
   const affected = info?.set ? info.covers : info?.volumes?.flatMap(({ scopes }) => scopes);
-  return await storeFailure(
-    { place, backup, scope: backupScopeOf(backup), affected },
-    'it is damaged',
-    error,
-  );
+  const subject = { place, backup, scope: backupScopeOf(backup), affected };
+  return await storeDamage({ ...subject, namespace: undefined }, error, work);
 }
 
 function checkSubject(set: SetName, { name, info }: ReadBackup, policy: RetentionPolicy): void {

@@ -12,30 +12,24 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { VERSION } from '../../../../core/base/version.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { readDescription, type DescribedBackup } from '../../format/backup-description.ts';
+import type { DescribedBackup } from '../../format/backup-description.ts';
 import {
-  backupScopeOf,
   bytesMaxOf,
   ENCRYPTED_SUFFIX,
   FORMAT,
   formatSums,
-  ignoreDamaged,
   INFO_FILE,
   NAMESPACE_FILE,
-  nextBackupName,
   OBJECTS_FILE,
   OWNERS_FILE,
+  scopeName,
   SUMS_FILE,
   type BackupInfo,
   type ClusterIdentity,
   type LeftOutItem,
 } from '../../format/backup-format.ts';
 import type { BackupLocation } from '../../format/backup-location.ts';
-import {
-  readClusterIdentity,
-  legacyClusterIdOf,
-  clusterOriginOf,
-} from '../../format/cluster-id.ts';
+import { readClusterIdentity, legacyClusterIdOf } from '../../format/cluster-id.ts';
 import { digestsOf, type FileContent } from '../../format/content.ts';
 import {
   openEncryption,
@@ -52,9 +46,12 @@ import type { NamespaceFacts } from '../../objects/namespace-facts.ts';
 import { describeRelatedBackups } from '../../retention/read-history.ts';
 import { removeExpiredBackups } from '../../retention/remove-old.ts';
 import { replacedBackup } from '../../retention/replaced-backup.ts';
+import { restoreGuard, type GuardOptions } from '../../retention/restore-guard.ts';
 import type { RetentionPolicy } from '../../retention/retention.ts';
+import { beginBackup } from '../../storage/begin-backup.ts';
 import { refuseClearText } from './clear-text.ts';
 import { DeferredTasks } from './deferred-tasks.ts';
+import { findEarlier } from './find-earlier.ts';
 import { loadYamlWriter, objectsFile, withEncryptedContent } from './objects-file.ts';
 import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
 import { warnOfHistoryBreaks, withHistory } from './record-history.ts';
@@ -77,10 +74,8 @@ export interface BackupContent {
   readonly namespace?: NamespaceFacts | undefined;
 }
 
-export interface NewBackup extends EncryptionOptions, RetentionPolicy {
+export interface NewBackup extends EncryptionOptions, RetentionPolicy, GuardOptions {
   readonly cluster: OpenCluster;
-  /** The location as the user has named it. */
-  readonly source?: string;
   /** As in `BackupInfo`; undefined for a backup of everything. */
   readonly set: string | undefined;
   /** What is known of its objects before it begins. */
@@ -95,21 +90,19 @@ export async function writeBackup(
   wanted: NewBackup,
   work: OperationContext,
 ): Promise<WriteTotals['written'] & { readonly name: string }> {
-  const { cluster, set, source } = wanted;
+  const { cluster, set, source, client } = wanted;
   const encryption = await encryptionFor(place, wanted);
   const created = new Date(systemClock.now()).toISOString();
   const [here, names] = await Promise.all([
     readClusterIdentity(cluster.client, set?.split('/')[0]),
     place.list(),
   ]);
-  const name = nextBackupName(created, set, names);
   for (const warning of futureWarnings(names, Date.parse(created))) work.warn(...warning);
-  const scope = backupScopeOf(name);
-  const older = names.filter((other) => other < name && backupScopeOf(other) === scope);
-  const earlier = await findEarlier(place, older, here);
+  const scope = scopeName(set);
+  const { earlier, damaged } = await findEarlier(place, { scope, names, here, created }, work);
   if (!encryption) await refuseClearText(place, { ...wanted, scope, names, here });
   work.signal.throwIfAborted();
-  const draft = await place.create(name, work.warn);
+  const { name, draft } = await beginBackup(place, { created, set, names }, work.warn);
   const written = { bytes: 0, newBytes: 0 };
   const idleWork = new DeferredTasks();
   const describeEarlier = idleWork.add(() => describeRelatedBackups(place, scope, names));
@@ -134,7 +127,7 @@ export async function writeBackup(
     const own = { volumes, backup: name, unmatchedExclusions: new Map() };
     const content = await wanted.collect({ ...output, ...own });
     const stored = await volumes.complete();
-    info = { ...describe(content, { created, set, here, encryption }), ...stored };
+    info = { ...describe(content, { created, set, here, encryption, damaged }), ...stored };
     related = await describeEarlier();
     const history = { ...content, ...output, name, info, earlier: related };
     if (!info.previous) info = await withHistory(place, history);
@@ -142,7 +135,12 @@ export async function writeBackup(
     work.signal.throwIfAborted();
     const sums = withinLimit(SUMS_FILE, Buffer.from(formatSums(output.sums)));
     if (isCutShort(info) && draft.finishBeside) await draft.finishBeside(sums);
-    else await draft.finish(sums, replacedBackup({ name, info, here, policy: wanted }, related));
+    else {
+      const last =
+        draft.finishBeside && replacedBackup({ name, info, here, policy: wanted }, related);
+      const isNeeded = last && (await restoreGuard(place, wanted, work)(last));
+      await draft.finish(sums, isNeeded ? undefined : last);
+    }
   } catch (error) {
     // The first error is the one to report.
     await draft.abandon().catch((cause: unknown) => {
@@ -154,7 +152,7 @@ export async function writeBackup(
     await Promise.all(output.cleanups);
   }
   warnOfHistoryBreaks({ name, info, earlier: related }, work);
-  await removeExpiredBackups(place, { name, info, here, policy: wanted, source }, work);
+  await removeExpiredBackups(place, { name, info, here, policy: wanted, source, client }, work);
   return { name, bytes: written.bytes, newBytes: Math.min(written.newBytes, written.bytes) };
 }
 
@@ -170,11 +168,12 @@ interface Circumstances {
   readonly set: string | undefined;
   readonly here: ClusterIdentity;
   readonly encryption: Encryption | undefined;
+  readonly damaged: readonly string[];
 }
 
 function describe(
   { objects, leftOut, details }: BackupContent,
-  { created, set, here, encryption }: Circumstances,
+  { created, set, here, encryption, damaged }: Circumstances,
 ): BackupInfo {
   const cluster = legacyClusterIdOf(here);
   const isOfSet = objects.some((object) => isSet(object) && keyOf(object) === set);
@@ -192,6 +191,7 @@ function describe(
     ...(cluster === undefined ? {} : { ...(!details?.previous && { cluster }), identity: here }),
     ...(encryption && { recipients: encryption.recipients }),
     ...(leftOut.length === 0 ? {} : { leftOut }),
+    ...(damaged.length > 0 && { unsharedWith: damaged }),
     ...details,
   };
 }
@@ -223,26 +223,6 @@ function withinLimit<T extends FileContent>(file: string, content: T): T {
   if (content.length <= bytesMaxOf(file)) return content;
   const message = `${file} would be larger than the limit of ${bytesMaxOf(file) / 2 ** 20} MiB`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'back up one set at a time' });
-}
-
-type EarlierBackup = PreviousBackup & { readonly info: BackupInfo };
-
-/** The last of `names` that is from this cluster, or else the last that can be read. */
-async function findEarlier(
-  place: BackupLocation,
-  names: readonly string[],
-  here: ClusterIdentity,
-): Promise<EarlierBackup | undefined> {
-  let found;
-  for (const backup of names.toReversed()) {
-    const description = await readDescription(place, backup).catch(ignoreDamaged);
-    const isOwn = clusterOriginOf(description?.info, here) === 'own';
-    if (description && (isOwn || !found)) found = { ...description, place, backup };
-    if (isOwn) break;
-  }
-  if (!found) return undefined;
-  const files = new Map([...found.sums].map(([file, digest]) => [digest, file]));
-  return { ...found, files, createdMs: Date.parse(found.info.created) };
 }
 
 /** Uses the time until the snapshots are mounted to check the parts that may be reused. */

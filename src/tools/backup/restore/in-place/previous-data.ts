@@ -123,11 +123,7 @@ export async function previousData(
         ? undefined
         : { source, undo: [undoArguments(record, source, subject.namespace)] };
     },
-    async expire(own) {
-      const stored = await storedFor(cluster, { place, subject });
-      const earlier = stored.filter(({ name }) => !own?.source.endsWith(name));
-      await removeBackups(place, { backups: expiredDataOfCopy(earlier, systemClock.now()) }, work);
-    },
+    expire: (own) => expireEarlier(cluster, { place, subject, own }, work),
   };
 }
 
@@ -135,6 +131,21 @@ function notStoredError(target: string, cause: unknown): OrdinalError {
   const message = `the present data cannot be stored in ${target}, so nothing was changed: ${errorMessage(cause)}`;
   const action = 'name another location with --previous-to, or add --discard-previous';
   return new OrdinalError('ORD_RESTORE', message, { action, cause });
+}
+
+async function expireEarlier(
+  cluster: OpenCluster,
+  {
+    place,
+    subject,
+    own,
+  }: { place: BackupLocation; subject: SetName; own: ReplacedData | undefined },
+  work: OperationContext,
+): Promise<void> {
+  const stored = await storedFor(cluster, { place, subject });
+  const earlier = stored.filter(({ name }) => !own?.source.endsWith(name));
+  const backups = expiredDataOfCopy(earlier, systemClock.now());
+  await removeBackups(place, { backups, client: cluster.client }, work);
 }
 
 function refuseOtherFormat(target: string, source: string): void {

@@ -1,7 +1,7 @@
-// Records which repositories a check has found damaged. restic does not upload data again if its
-// index lists that data, so each new backup in a damaged repository is read back to verify it. A
-// mark is a small snapshot in the main repository, where no tenant can remove it and earlier
-// versions ignore it.
+// Records which repositories a check or a verification has found damaged. restic does not upload
+// data again if its index lists that data, so each new backup in a damaged repository is read back
+// to verify it. A mark is a small snapshot in the main repository, where no tenant can remove it
+// and earlier versions ignore it.
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { timeoutOf } from '../../../../core/volume-copy/operation-context.ts';
 import {

@@ -50,7 +50,8 @@ export async function resticLocation(
       await repositories.create();
       return draftOf(descriptions, backup);
     },
-    amend: (backup, file, content) => descriptions.add(backup, new Map([[file, content]])),
+    amend: (backup, file, content = Buffer.alloc(0)) =>
+      descriptions.add(backup, new Map([[file, content]])),
     async remove(backup) {
       const namespaces = new Set((await snapshotsOf(backup)).map(namespaceOfSnapshot));
       await descriptions.remove(backup);
@@ -68,6 +69,8 @@ export async function resticLocation(
     engine: {
       writer: (backup, tally, cluster) => new ResticWriter(store, { backup, tally, cluster }),
       reader: (backup) => resticReader(store, backup),
+      markDamaged: (namespace) =>
+        descriptions.list().then(() => descriptions.damage.add(namespace)),
       maintain: (namespace) => checkAndPruneRepositories(store, namespace),
     },
   };

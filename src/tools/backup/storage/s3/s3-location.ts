@@ -8,7 +8,7 @@ import {
   SUMS_FILE,
   fileTooLargeError,
 } from '../../format/backup-format.ts';
-import { readIntact, type BackupLocation } from '../../format/backup-location.ts';
+import type { BackupLocation } from '../../format/backup-location.ts';
 import {
   ARCHIVE_CLASSES,
   ResponseTooLarge,
@@ -16,6 +16,7 @@ import {
   type S3Client,
   type S3Object,
 } from './s3-client.ts';
+import { s3Draft } from './s3-draft.ts';
 
 /**
  * A draft that is unchanged for this long counts as abandoned, because no part takes so long to
@@ -65,27 +66,12 @@ export function s3Location(s3: S3Client, prefix: string, nowMs: () => number): B
     isArchived: (backup) => hasArchivedFiles(s3, keyOf(backup, '')),
     async create(backup, warn) {
       await removeLeftDrafts(warn);
-      return {
-        write: (file, content) => s3.put(keyOf(backup, file), content),
-        async reuse(file, from) {
-          const copy = await s3.copy(keyOf(from.backup, from.file), keyOf(backup, file));
-          if (!copy) {
-            const content = await readIntact(place, from);
-            if (content) await s3.put(keyOf(backup, file), content);
-            return content !== undefined;
-          }
-          // If the server has computed no checksum, download the copy to verify it.
-          if (copy.sha256 !== undefined) return copy.sha256 === from.digest;
-          return (await readIntact(place, { ...from, backup, file })) !== undefined;
-        },
-        // A failed delete is harmless: the leftover file is either overwritten later or not listed
-        // in SHA256SUMS.
-        discard: (file) => s3.delete(keyOf(backup, file)).catch(() => {}),
-        finish: (sums) => s3.put(keyOf(backup, SUMS_FILE), sums),
-        abandon: () => removeFiles(backup),
-      };
+      return await s3Draft({ s3, place, keyOf }, backup);
     },
-    amend: (backup, file, content) => s3.put(keyOf(backup, file), content),
+    async amend(backup, file, content) {
+      const put = () => s3.put(keyOf(backup, file), content ?? Buffer.alloc(0));
+      await (content ? put() : s3.delete(keyOf(backup, file)).catch(put));
+    },
     async remove(backup) {
       await s3.delete(keyOf(backup, SUMS_FILE));
       await removeFiles(backup);
