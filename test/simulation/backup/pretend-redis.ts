@@ -3,7 +3,7 @@
 // process 1), `no-shell` and `has-keys`.
 import type { Container } from '../../../src/core/api/generated/types.ts';
 import { ExecFailure, type ExecCommand } from '../../../src/core/client/exec-stream.ts';
-import { PART } from '../../../src/tools/backup/create/databases/redis/redis-container.ts';
+import { PART } from '../../../src/tools/databases/redis/redis-container.ts';
 
 /** Returns the output, or undefined if the call does not concern a Redis. */
 export function pretendRedis(container: Container, call: ExecCommand): string | undefined {

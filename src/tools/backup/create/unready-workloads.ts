@@ -7,12 +7,12 @@ import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
 import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { listPods } from '../../../core/client/list-pods.ts';
 import { readyLongEnoughAtMs } from '../../../core/workload/plan/working-pods.ts';
 import { localMembersOf } from '../../stops/plan/other-members.ts';
 import { scopeName } from '../format/backup-format.ts';
 import { byNamespace } from '../objects/claim-users.ts';
 import { claimWorkloads, isPodOf, type ClaimWorkload } from '../objects/claim-workloads.ts';
-import { listPods } from '../objects/list-pods.ts';
 import { setKeyOf } from '../objects/set-name.ts';
 import { isReadyWithoutCrashLoop } from './plan/stopping.ts';
 

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/typ
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
-import { listPods } from './list-pods.ts';
+import { listPods } from '../../../core/client/list-pods.ts';
 
 export interface NamespaceView {
   readonly claims: readonly PersistentVolumeClaim[];

@@ -18,11 +18,11 @@ import { revisionOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { isBelowPartition, revisionForNewPod } from '../../../core/api/ordinal/update-reach.ts';
 import { controllerRevisions } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { listPods } from '../../../core/client/list-pods.ts';
 import { withSetDefaults } from '../../../statefulset/controller/plan/observed-set.ts';
 import type { BackupInfo, LeftOutItem } from '../format/backup-format.ts';
 import { isAbout, UNDONE_NOTE } from '../format/left-out-subject.ts';
 import { partOf, missingObjects } from '../format/partial.ts';
-import { listPods } from './list-pods.ts';
 import {
   canKeepRevisions,
   memberRevisionsIn,

@@ -1,10 +1,10 @@
 // Finds unfinished restores together with the owners that they have suspended.
 import { ignoring, isForbidden } from '../../../core/api/meta/status-error.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { listPods } from '../../../core/client/list-pods.ts';
 import { findOwners } from '../../owners/find-owners.ts';
 import { isSuspended, isSuspendedFor } from '../../owners/plan/suspension.ts';
 import { listWorkloads, claimWorkloads, readWorkloadOwners } from '../objects/claim-workloads.ts';
-import { listPods } from '../objects/list-pods.ts';
 import type { NamespaceView } from '../objects/namespace-view.ts';
 import { type UnfinishedRestore, findUnfinishedRestores } from '../plan/unfinished-restore.ts';
 

@@ -3,8 +3,8 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import type { ExecCommand } from '../../../core/client/exec.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
+import { NO_SERVER_FOUND, STILL_RECOVERING } from '../../databases/postgresql/recovery-wait.ts';
 import { awaitRecoveries } from './observe-copy.ts';
-import { NO_SERVER_FOUND, STILL_RECOVERING } from './plan/recovery-wait.ts';
 
 const containers = [{ name: 'db', image: 'postgres:17' }];
 const POD = { metadata: { name: 'db-0' }, spec: { containers } } as Pod;

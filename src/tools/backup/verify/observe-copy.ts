@@ -13,10 +13,15 @@ import { events, services } from '../../../core/api/resources.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
+import { listPods } from '../../../core/client/list-pods.ts';
 import { execIn, type OpenCluster } from '../../../core/client/open-cluster.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
-import { listPods } from '../objects/list-pods.ts';
+import {
+  NO_SERVER_FOUND,
+  recoveryWaitsOf,
+  STILL_RECOVERING,
+} from '../../databases/postgresql/recovery-wait.ts';
 import { hasRecordedRevision } from '../objects/member-revisions.ts';
 import { notesOtherRevisions } from '../objects/rollouts.ts';
 import type { SetName } from '../objects/set-name.ts';
@@ -24,7 +29,6 @@ import { titleOf } from '../objects/stored-objects.ts';
 import type { ReadBackup } from '../read/read-backup.ts';
 import { awaitWorkloads, belongsTo } from '../restore/in-place/await-members.ts';
 import { liveSet } from '../restore/live/live-set.ts';
-import { NO_SERVER_FOUND, recoveryWaitsOf, STILL_RECOVERING } from './plan/recovery-wait.ts';
 import { containerWithData } from './plan/server-crash.ts';
 import type { MemberResult, Observation } from './plan/verdict.ts';
 import type { VerificationScope } from './verification-scope.ts';

@@ -20,6 +20,7 @@ import {
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
 import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
+import { knownObjectsOf } from '../../catalog/plan/data/known-objects.ts';
 import { readDescription } from '../format/backup-description.ts';
 import { DamagedBackup, scopeName, backupScopeOf, ignoreDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
@@ -29,7 +30,6 @@ import {
   storeFailure,
   storeSuccess,
 } from '../format/verifications.ts';
-import { knownObjectsOf } from '../objects/known-objects.ts';
 import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, parseNonSetSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
 import type { ReadBackup } from '../read/read-backup.ts';

@@ -8,10 +8,12 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { HelperPodRequirements } from '../../../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { DataOutside } from '../../../catalog/plan/data/data-outside.ts';
+import { knownObjectsOf } from '../../../catalog/plan/data/known-objects.ts';
 import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
 import { lookForOwnFiles } from '../../../stops/find-own-files.ts';
 import { actionsOn, type PodWithDataOutside } from '../../../stops/plan/finding-states.ts';
@@ -21,8 +23,6 @@ import type { LeftOutItem } from '../../format/backup-format.ts';
 import { partOf } from '../../format/partial.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
 import { byNamespace, claimUsers, podsUsing, type ClaimUser } from '../../objects/claim-users.ts';
-import { knownObjectsOf } from '../../objects/known-objects.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { hookOf, type BackupHooks } from '../hooks/plan-hooks.ts';
 import {
   emptyVolumeWarnings,
@@ -31,10 +31,10 @@ import {
   type CopiedUser,
   type CopyMethod,
 } from './empty-volumes.ts';
+import { hasAppendOnlyFile } from './find-file.ts';
 import { absenceText, absentByFinding, absentByMeasure } from './missing-databases.ts';
-import { hasAppendOnlyFile } from './redis/find-append-only-file.ts';
-import { redisContainersOf, UnsavedKeys } from './redis/unsaved-keys.ts';
 import { findSplitDatabase, type SplitDatabase } from './split-databases.ts';
+import { redisContainersOf, UnsavedKeys } from './unsaved-keys.ts';
 import { lookInDirectory, unstoredDatabases } from './unstored-databases.ts';
 
 export interface ExaminedDatabases {

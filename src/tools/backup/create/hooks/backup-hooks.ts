@@ -7,6 +7,7 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { systemRandom } from '../../../../core/base/random.ts';
 import { StreamFailure } from '../../../../core/client/exec-stream.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { OutageRetrier, ServerUnavailableError } from '../../../../core/client/outage.ts';
 import { markedProgram, stopScript } from '../../../../core/volume-copy/broken-script.ts';
@@ -16,7 +17,6 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { hookFailure, runInPodViaApi } from '../../../../core/workload/run-hook.ts';
 import { podsUsing } from '../../objects/claim-users.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { hookOf, type BackupHooks, type PodHook, whySkipped } from './plan-hooks.ts';
 

@@ -2,6 +2,7 @@
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { allOrFirstError } from '../../../../core/base/all-or-first-error.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { planHelper, withHelper } from '../../../../core/volume-copy/helper-job.ts';
 import {
@@ -15,7 +16,6 @@ import type { PodVolumes } from '../../../stops/reader-beside.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import { missingData } from '../../format/partial.ts';
 import { claimUsers, type ClaimUser } from '../../objects/claim-users.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import type { ExaminedDatabases } from '../databases/examine-databases.ts';
 import { withHooks } from '../hooks/backup-hooks.ts';
 import { hookOf, type BackupHooks } from '../hooks/plan-hooks.ts';

@@ -6,11 +6,11 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { PodVolumes } from '../../../stops/reader-beside.ts';
 import type { ClaimUser } from '../../objects/claim-users.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import type { ExaminedDatabases } from '../databases/examine-databases.ts';
 import { claimGroups } from './claim-groups.ts';
 import { runningPodsOn } from './running-pods.ts';

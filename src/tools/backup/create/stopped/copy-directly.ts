@@ -4,6 +4,7 @@ import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { STOPS_FOR_BACKUP } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import {
   mountAll,
@@ -17,7 +18,6 @@ import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import { HelperLost } from '../../../../core/volume-copy/start-again.ts';
 import { missingData } from '../../format/partial.ts';
 import { mountRequestsOf, podsUsing, type ClaimUser } from '../../objects/claim-users.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { withHooks } from '../hooks/backup-hooks.ts';
 import type { NamespaceBackup } from '../snapshots/backup-snapshots.ts';

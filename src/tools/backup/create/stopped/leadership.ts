@@ -15,8 +15,8 @@ import { pods as podResource, services } from '../../../../core/api/resources.ts
 import { sleep, systemClock } from '../../../../core/base/clock.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { WatchEvent } from '../../../../core/client/transport.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { findLeaders, hasBecomeFollower, leadershipTermOf } from '../plan/find-leaders.ts';
 
 /**

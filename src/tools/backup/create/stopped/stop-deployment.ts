@@ -16,6 +16,7 @@ import {
 import { podDisruptionBudgets } from '../../../../core/api/resources.ts';
 import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { pollUntilDefined, poll } from '../../../../core/client/poll.ts';
 import {
@@ -25,7 +26,6 @@ import {
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { selectsPod } from '../../../stops/plan/other-members.ts';
 import { namedClaims, podsUsing } from '../../objects/claim-users.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import { forbidsStopping, writesTo } from '../plan/stopping.ts';
 import {

@@ -20,6 +20,7 @@ import { podDisruptionBudgets, pods } from '../../../../core/api/resources.ts';
 import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { OUTAGE_MS_MAX } from '../../../../core/client/outage.ts';
 import { pollUntilDefined, poll } from '../../../../core/client/poll.ts';
@@ -33,7 +34,6 @@ import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { membersElsewhere, othersOf, UNREADY_MS_MAX } from '../../../stops/plan/other-members.ts';
 import type { StopObjection } from '../../../stops/plan/stop-facts.ts';
 import { reasonsAgainstStop } from '../../../stops/plan/stop-reasons.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { isRefusalFinal, unreadyObstacles, isReadyWithoutCrashLoop } from '../plan/stopping.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
 

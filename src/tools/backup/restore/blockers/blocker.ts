@@ -25,6 +25,7 @@ import { jobs } from '../../../../core/api/other-resources.ts';
 import { pods } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
@@ -37,7 +38,6 @@ import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { sha256 } from '../../format/backup-format.ts';
 import { isPodOf, type ClaimWorkload } from '../../objects/claim-workloads.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import {
   BEFORE_BLOCKER_LABEL,
   blockerPod,

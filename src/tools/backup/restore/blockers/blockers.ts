@@ -12,6 +12,7 @@ import { isPartlyRestored } from '../../../../core/api/ordinal/restore-marks.ts'
 import { allOrFirstError } from '../../../../core/base/all-or-first-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import { type OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../../core/volume-guard/plan/reason.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
@@ -25,7 +26,6 @@ import {
   type LiveAndStoredWorkloads,
   readWorkloadOwners,
 } from '../../objects/claim-workloads.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { viewNamespace, type NamespaceView } from '../../objects/namespace-view.ts';
 import {
   claimsOfBlocker,

@@ -5,12 +5,12 @@ import { ignoring, isNotFoundOrConflict } from '../../../../core/api/meta/status
 import { pods } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { activePodsUsing } from '../live/claim-facts.ts';
 import { assertNodeResponds } from '../live/lost-claims.ts';
 

@@ -15,11 +15,11 @@ import {
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { isBelow } from '../../../catalog/plan/data/data-paths.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
+import { isBlockingAlias } from '../../../databases/mongodb/blocked-hosts.ts';
 import { sharedVolumesOf, volumeText, writtenVolumesOf } from '../../objects/shared-volumes.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { originalsOf } from '../plan/copy-record.ts';
 import type { RestoreDecision } from '../plan/decide-restore.ts';
-import { isBlockingAlias } from './mongodb-hosts.ts';
 import { BEFORE_NAME } from './setting-lines.ts';
 
 const HAS_ADDRESS = "contains the original's address";

@@ -14,10 +14,10 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import type { MongoDB } from '../../../databases/mongodb/blocked-hosts.ts';
 import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
-import type { MongoDB } from '../copies/mongodb-hosts.ts';
 import {
   fcvObstacle,
   identitiesIn,

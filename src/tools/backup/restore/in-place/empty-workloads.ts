@@ -13,6 +13,7 @@ import {
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { configMaps } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { mountAll, withHelper } from '../../../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
@@ -25,7 +26,6 @@ import type { LookResult } from '../../../stops/plan/finding-states.ts';
 import { examineDatabases } from '../../create/databases/examine-databases.ts';
 import { mountRequestsOf, podsUsing } from '../../objects/claim-users.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';

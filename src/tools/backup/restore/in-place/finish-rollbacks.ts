@@ -18,13 +18,13 @@ import { isBelowPartition } from '../../../../core/api/ordinal/update-reach.ts';
 import { controllerRevisions } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { parseImage } from '../../../catalog/plan/image.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { revisionsByOrdinal } from '../../objects/member-revisions.ts';
 import { isUndone, notesOtherRevisions, setVersionsToRestore } from '../../objects/rollouts.ts';
 import { setWithRevisionTemplate } from '../../objects/set-objects.ts';

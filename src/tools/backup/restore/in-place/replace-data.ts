@@ -16,6 +16,7 @@ import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import {
@@ -31,7 +32,6 @@ import {
   type LossReason,
   UNEXAMINED,
 } from '../../../../core/volume-guard/plan/reason.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import {
   PROTECTED_CLAIMS_ANNOTATION,

@@ -15,8 +15,8 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import { podsUsing } from '../../objects/claim-users.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
 
 /** The pods that a member has had during a restore. */

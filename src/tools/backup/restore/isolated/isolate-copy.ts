@@ -16,13 +16,13 @@ import { namespaces } from '../../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { commandLine, commandOf, type Command } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { listWorkloads } from '../../objects/claim-workloads.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import {
   ISOLATION_LABEL,
   isRehearsalPolicy,

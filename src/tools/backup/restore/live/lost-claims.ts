@@ -19,12 +19,12 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import { poll, pollUntilDefined } from '../../../../core/client/poll.ts';
 import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { activePodsUsing } from './claim-facts.ts';
 
 /**

@@ -16,25 +16,29 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { commandOf, quoted, type Command } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
+import {
+  blockingPatch,
+  blocksHosts,
+  hostsOfMongodb,
+} from '../../../databases/mongodb/blocked-hosts.ts';
 import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
 import {
   isConfigurationRecord,
   runsPatroni,
   WITHOUT_DATABASE,
 } from '../../../members/plan/patroni.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { serversUsing } from '../copies/backup-for-copy.ts';
-import { blockingPatch, blocksHosts, hostsOfMongodb } from '../copies/mongodb-hosts.ts';
 import { readMongodb } from '../in-place/check-own-databases.ts';
 import { coordinationRecords } from '../in-place/coordination-records.ts';
 import { liveSet } from '../live/live-set.ts';

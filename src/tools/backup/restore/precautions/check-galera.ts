@@ -5,6 +5,7 @@ import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { quoted, quotedCommand } from '../../../../core/base/pure/command.ts';
 import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import { MYSQL } from '../../../catalog/plan/databases/mysql.ts';
@@ -17,11 +18,10 @@ import {
 } from '../../../catalog/plan/galera.ts';
 import { databasesOfSet } from '../../../members/plan/databases-of-set.ts';
 import { memberSettingsOf } from '../../../members/plan/member-settings.ts';
-import { listPods } from '../../objects/list-pods.ts';
+import { readSettingObjects } from '../../../members/setting-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
 import { findStoredFile, readStoredText } from '../in-place/stored-files.ts';
-import { readSettingObjects } from '../live/setting-objects.ts';
 import type { CheckedRestore, ReplacedWorkload } from './precaution.ts';
 
 type MemberState = ReturnType<typeof parseGaleraState> & { readonly pod: string };

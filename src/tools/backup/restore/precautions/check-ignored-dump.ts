@@ -6,14 +6,14 @@ import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
 import { asLoss, type Concern } from '../../../../core/base/pure/concern.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { knownObjectsOf } from '../../../catalog/plan/data/known-objects.ts';
 import { mustHaveFiles } from '../../../catalog/plan/data/persistence.ts';
 import { serversIn, serversOfPod, type Server } from '../../../catalog/plan/data/servers.ts';
 import { mountedClaimsOf, podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import { REDIS } from '../../../catalog/plan/databases/redis.ts';
-import { knownObjectsOf } from '../../objects/known-objects.ts';
+import { readSettingObjects } from '../../../members/setting-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { findStoredFile } from '../in-place/stored-files.ts';
-import { readSettingObjects } from '../live/setting-objects.ts';
 import type { CheckedRestore, ReplacedWorkload } from './precaution.ts';
 
 const isLikeRedis = ({ database }: Server) => database.persistence === REDIS.persistence;

@@ -6,6 +6,7 @@ import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts'
 import { monotonicMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { poll } from '../../../../core/client/poll.ts';
 import {
@@ -22,7 +23,6 @@ import {
   type StabilityState,
 } from '../../../../core/workload/plan/working-pods.ts';
 import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
-import { listPods } from '../../objects/list-pods.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { unreadyClauses } from './await-operators.ts';
 

@@ -20,14 +20,14 @@ import {
 } from '../../../../../core/api/meta/status-error.ts';
 import { secrets } from '../../../../../core/api/resources.ts';
 import type { Client } from '../../../../../core/client/client.ts';
+import { listPods } from '../../../../../core/client/list-pods.ts';
 import type { OperationContext } from '../../../../../core/volume-copy/operation-context.ts';
+import { readSettingObjects } from '../../../../members/setting-objects.ts';
 import { CLOCK_SKEW_MS_MAX, sha256 } from '../../../format/backup-format.ts';
 import { claimWorkloads, listWorkloads } from '../../../objects/claim-workloads.ts';
-import { listPods } from '../../../objects/list-pods.ts';
 import type { NamespaceView } from '../../../objects/namespace-view.ts';
 import { titleOf } from '../../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../../read/read-backup.ts';
-import { readSettingObjects } from '../../live/setting-objects.ts';
 import {
   changedKeys,
   PASSWORD_MANAGER,

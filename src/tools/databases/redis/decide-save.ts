@@ -1,5 +1,5 @@
 // Decides from a server's own answers whether a backup makes it save. Pure.
-import { formatBytes } from '../../../../../core/api/meta/byte-size.ts';
+import { formatBytes } from '../../../core/api/meta/byte-size.ts';
 import type { DiskLook } from './redis-container.ts';
 
 export type SaveOutcome =

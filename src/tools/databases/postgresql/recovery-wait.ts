@@ -1,9 +1,9 @@
 // PostgreSQL opens its port before it has replayed its write-ahead log. A pod with a TCP probe, or
 // without a probe, is therefore ready while its data may still turn out to be unusable.
-import type { Container, Pod } from '../../../../core/api/generated/types.ts';
-import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
-import { parseTime } from '../../../../core/base/pure/time.ts';
-import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
+import type { Container, Pod } from '../../../core/api/generated/types.ts';
+import { shellQuote } from '../../../core/base/pure/shell-words.ts';
+import { parseTime } from '../../../core/base/pure/time.ts';
+import { serversOfPod } from '../../catalog/plan/data/servers.ts';
 
 /** What the command of a wait prints while the server has not started, or still recovers. */
 export const STILL_RECOVERING = 'ordinal: still recovering';

@@ -1,13 +1,13 @@
 // For a move: keeps a primary from acknowledging writes while its replicas stop. It may outlast
 // them, and Sentinels without a PVC may choose one of them as the primary afterwards.
-import type { Pod } from '../../../../../core/api/generated/types.ts';
-import { nameOf } from '../../../../../core/api/meta/object.ts';
-import { sleep, systemClock } from '../../../../../core/base/clock.ts';
-import type { OpenCluster } from '../../../../../core/client/open-cluster.ts';
-import type { OperationContext } from '../../../../../core/volume-copy/operation-context.ts';
-import { serversIn } from '../../../../catalog/plan/data/servers.ts';
-import { podWorkloadOf } from '../../../../catalog/plan/data/workload.ts';
-import { readServerSettings } from '../../../../stops/read-databases.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { sleep, systemClock } from '../../../core/base/clock.ts';
+import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { serversIn } from '../../catalog/plan/data/servers.ts';
+import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
+import { readServerSettings } from '../../stops/read-databases.ts';
 import { lookAtContainer, withNamedFiles, type RedisContainer } from './redis-container.ts';
 import { openSession, type RedisSession } from './redis-session.ts';
 

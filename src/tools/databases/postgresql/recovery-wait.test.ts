@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { Container, Pod } from '../../../../core/api/generated/types.ts';
+import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { NO_SERVER_FOUND, recoveryWaitsOf, STILL_RECOVERING } from './recovery-wait.ts';
 
 const STARTED = '2026-03-01T00:00:00Z';

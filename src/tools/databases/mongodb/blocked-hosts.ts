@@ -1,16 +1,16 @@
 // The data of a MongoDB names its members. When mongod starts and finds none of them to be itself,
 // it connects to each one to ask. A copy therefore resolves the original's names to an address
 // that cannot be reached. Pure.
-import type { HostAlias, PodSpec } from '../../../../core/api/generated/types.ts';
+import type { HostAlias, PodSpec } from '../../../core/api/generated/types.ts';
 import {
   isJsonObject,
   nameOf,
   namespaceOf,
   type KubernetesObject,
-} from '../../../../core/api/meta/object.ts';
-import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
+} from '../../../core/api/meta/object.ts';
+import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
+import { ordinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
+import { owningDatabaseOf } from '../../members/plan/databases-of-set.ts';
 
 /** A TCP connection to the broadcast address fails at once, and sends no packet. */
 const NOWHERE = '255.255.255.255';

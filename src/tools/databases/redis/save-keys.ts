@@ -1,16 +1,16 @@
 // Has the Redis servers of one container save the keys that are only in their memory, and waits.
-import type { PersistentVolumeClaim } from '../../../../../core/api/generated/types.ts';
-import { nameOf } from '../../../../../core/api/meta/object.ts';
-import { poll } from '../../../../../core/client/poll.ts';
-import { locateContainerPath } from '../../../../catalog/plan/data/data-directories.ts';
-import { isBelow } from '../../../../catalog/plan/data/data-paths.ts';
+import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
+import { poll } from '../../../core/client/poll.ts';
+import { excludedPaths } from '../../backup/format/exclusions.ts';
+import { locateContainerPath } from '../../catalog/plan/data/data-directories.ts';
+import { isBelow } from '../../catalog/plan/data/data-paths.ts';
 import {
   keepsWritesInMemory,
   neverSaves,
   savesOnPvc,
-} from '../../../../catalog/plan/data/persistence.ts';
-import { imageFamilyOf } from '../../../../catalog/plan/families.ts';
-import { excludedPaths } from '../../../format/exclusions.ts';
+} from '../../catalog/plan/data/persistence.ts';
+import { imageFamilyOf } from '../../catalog/plan/families.ts';
 import {
   decideSave,
   FAILED,

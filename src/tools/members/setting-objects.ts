@@ -1,11 +1,11 @@
 // Reads the objects from which the pods of a workload get their settings.
-import { podReferences } from '../../../../core/api/core/pod/pod-references.ts';
-import { podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
-import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
-import { configMaps, secrets } from '../../../../core/api/resources.ts';
-import type { Client } from '../../../../core/client/client.ts';
+import { podReferences } from '../../core/api/core/pod/pod-references.ts';
+import { podSpecsOf } from '../../core/api/core/pod/pod-specs.ts';
+import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { configMaps, secrets } from '../../core/api/resources.ts';
+import type { Client } from '../../core/client/client.ts';
 
 /** The ConfigMaps and Secrets with which its pods would start, as far as the user may read them. */
 export async function readSettingObjects(client: Client, workload: KubernetesObject) {

@@ -1,6 +1,6 @@
 // Reads the settings of a Redis where the server got them: from its arguments, its variables, the
 // scripts that started it, and its configuration files. The values are never printed. Pure.
-import { withoutComments } from '../../../../catalog/plan/data/named-config.ts';
+import { withoutComments } from '../../catalog/plan/data/named-config.ts';
 
 export interface SettingSources {
   /** The container's command in the manifest, and those of its processes. */

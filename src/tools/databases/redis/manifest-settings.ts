@@ -1,12 +1,12 @@
 // The settings of a Redis as its manifests give them, for a container that has no shell. Pure.
-import type { Container, Pod } from '../../../../../core/api/generated/types.ts';
+import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import {
   settingsOf,
   withSecrets,
   withVariables,
-} from '../../../../catalog/plan/data/container-settings.ts';
-import { isNamedBy } from '../../../../catalog/plan/data/named-config.ts';
-import type { DatabaseContainer } from '../../../../catalog/plan/data/servers.ts';
+} from '../../catalog/plan/data/container-settings.ts';
+import { isNamedBy } from '../../catalog/plan/data/named-config.ts';
+import type { DatabaseContainer } from '../../catalog/plan/data/servers.ts';
 import type { SettingSources } from './server-settings.ts';
 
 /** The kubelet fills in `$(NAME)` before the program sees its arguments. */

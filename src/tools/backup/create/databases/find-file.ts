@@ -1,17 +1,17 @@
 // Looks at the PVCs of a Redis that cannot be asked, whose container may not even have a shell.
-import { nameOf, namespaceOf } from '../../../../../core/api/meta/object.ts';
-import type { OpenCluster } from '../../../../../core/client/open-cluster.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import {
   mountAll,
   outputOf,
   withHelper,
   type HelperPodRequirements,
-} from '../../../../../core/volume-copy/helper-job.ts';
-import type { OperationContext } from '../../../../../core/volume-copy/operation-context.ts';
-import { runningUserOf } from '../../../../../core/volume-copy/running-user.ts';
-import { trySecondMount } from '../../../../../core/volume-copy/second-mount.ts';
-import { findInVolumes } from '../../../../stops/find-any-file.ts';
-import type { ClaimUser } from '../../../objects/claim-users.ts';
+} from '../../../../core/volume-copy/helper-job.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { runningUserOf } from '../../../../core/volume-copy/running-user.ts';
+import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
+import { findInVolumes } from '../../../stops/find-any-file.ts';
+import type { ClaimUser } from '../../objects/claim-users.ts';
 
 /** False also if the PVCs cannot be examined. It throws only if the operation is aborted. */
 export async function hasAppendOnlyFile(

@@ -6,15 +6,15 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { skipWithout } from '../../../../../cluster/node/runtime/needs-tools.fixture.ts';
-import { freePort } from '../../../../../core/base/free-port.fixture.ts';
-import { type Warning, warningLine } from '../../../../../core/base/pure/warning.ts';
+import { skipWithout } from '../../../../cluster/node/runtime/needs-tools.fixture.ts';
+import { freePort } from '../../../../core/base/free-port.fixture.ts';
+import { type Warning, warningLine } from '../../../../core/base/pure/warning.ts';
 import {
   ExecFailure,
   StreamFailure,
   type ExecCommand,
-} from '../../../../../core/client/exec-stream.ts';
-import { operationContextOf } from '../../../../../core/volume-copy/operation-context.ts';
+} from '../../../../core/client/exec-stream.ts';
+import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { UnsavedKeys } from './unsaved-keys.ts';
 
 const PASSWORD = `s3cret $HOME "it's" \\ é`;

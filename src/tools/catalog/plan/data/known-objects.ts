@@ -1,6 +1,6 @@
 // Gives the catalog the ConfigMaps and Secrets of a backup, which have the settings of databases.
-import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { KnownObjects } from '../../catalog/plan/data/workload.ts';
+import { keyOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { KnownObjects } from './workload.ts';
 
 export function knownObjectsOf(objects: readonly KubernetesObject[]): KnownObjects {
   const core = objects.filter(({ apiVersion }) => apiVersion === 'v1');

@@ -1,43 +1,39 @@
 // What a backup does about the keys that Redis and its relatives have only in memory.
-import type {
-  PersistentVolumeClaim,
-  Pod,
-  PodSpec,
-} from '../../../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod, PodSpec } from '../../../../core/api/generated/types.ts';
 import {
   isTerminating,
   keyOf,
   nameOf,
   namespacedName,
   uidOf,
-} from '../../../../../core/api/meta/object.ts';
-import { pods as podResource } from '../../../../../core/api/resources.ts';
-import { sleep, systemClock } from '../../../../../core/base/clock.ts';
-import type { OpenCluster } from '../../../../../core/client/open-cluster.ts';
+} from '../../../../core/api/meta/object.ts';
+import { pods as podResource } from '../../../../core/api/resources.ts';
+import { sleep, systemClock } from '../../../../core/base/clock.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import {
   timeoutOf,
   type OperationContext,
-} from '../../../../../core/volume-copy/operation-context.ts';
-import { databaseOf } from '../../../../catalog/plan/catalog.ts';
-import { ownDisksOf } from '../../../../catalog/plan/data/data-directories.ts';
+} from '../../../../core/volume-copy/operation-context.ts';
+import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { ownDisksOf } from '../../../catalog/plan/data/data-directories.ts';
 import {
   keepsWritesInMemory,
   mustHaveFiles,
   neverSaves,
-} from '../../../../catalog/plan/data/persistence.ts';
+} from '../../../catalog/plan/data/persistence.ts';
 import {
   serversOfPod,
   type DatabaseContainer,
   type Server,
-} from '../../../../catalog/plan/data/servers.ts';
-import { podWorkloadOf } from '../../../../catalog/plan/data/workload.ts';
-import { containerStatusOf } from '../../../../stops/plan/lost-data.ts';
-import type { LeftOutItem } from '../../../format/backup-format.ts';
-import { missingData } from '../../../format/partial.ts';
-import { EXCLUDE_ANNOTATION } from '../../../plan/excluded-claims.ts';
-import type { PodWithClaims } from '../empty-volumes.ts';
-import type { SaveOutcome } from './decide-save.ts';
-import { saveKeys, type SaveResult } from './save-keys.ts';
+} from '../../../catalog/plan/data/servers.ts';
+import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
+import type { SaveOutcome } from '../../../databases/redis/decide-save.ts';
+import { saveKeys, type SaveResult } from '../../../databases/redis/save-keys.ts';
+import { containerStatusOf } from '../../../stops/plan/lost-data.ts';
+import type { LeftOutItem } from '../../format/backup-format.ts';
+import { missingData } from '../../format/partial.ts';
+import { EXCLUDE_ANNOTATION } from '../../plan/excluded-claims.ts';
+import type { PodWithClaims } from './empty-volumes.ts';
 import { exitCodesDuring } from './watch-exits.ts';
 
 export interface RunningPod extends PodWithClaims {

@@ -1,7 +1,7 @@
 // Sends commands to a Redis with the client in its container. The commands go to standard input,
 // so that no process has the password in its arguments. The answers may quote it, so they are never
 // printed.
-import { shellWord } from '../../../../../core/base/pure/shell-words.ts';
+import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import {
   isPlainProcess,
   runProgram,

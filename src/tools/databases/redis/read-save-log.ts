@@ -1,6 +1,6 @@
 // Reads the log of a Redis that cannot be asked, which still shows whether its saves fail.
-import { nameOf, namespaceOf } from '../../../../../core/api/meta/object.ts';
-import { withTimeout } from '../../../../../core/base/with-timeout.ts';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { withTimeout } from '../../../core/base/with-timeout.ts';
 import type { RedisContainer } from './redis-container.ts';
 
 /** A server repeats a failed save every five seconds, so the end of its log is enough. */
