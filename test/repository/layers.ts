@@ -26,7 +26,7 @@ const BELOW_BACKUP = [
   ...WORKLOAD,
   ...core('archive', 'volume-copy'),
   PLANNER,
-  ...tools('catalog', 'members', 'owners', 'stops'),
+  ...tools('catalog', 'members', 'databases', 'owners', 'stops'),
 ];
 const LINT_INPUT = [
   ...CLIENT,
@@ -123,13 +123,24 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
 
   'tools/catalog': core('base/pure', 'api'),
   'tools/owners': [...CLIENT, 'tools/catalog'],
-  'tools/stops': [...WORKLOAD, 'core/volume-copy', PLANNER, 'tools/catalog'],
   'tools/members': [...WORKLOAD, 'tools/catalog'],
+  'tools/databases': [...WORKLOAD, 'core/volume-copy', ...tools('catalog', 'members')],
+  'tools/stops': [
+    ...WORKLOAD,
+    'core/volume-copy',
+    PLANNER,
+    ...tools('catalog', 'members', 'databases'),
+  ],
   'tools/backup': [...BELOW_BACKUP, ...BACKUP_FLOORS],
   ...rulesOfFloors(BACKUP_FLOORS, BELOW_BACKUP),
   'tools/backup/restore': [...BELOW_RESTORE, ...RESTORE_FLOORS],
   ...rulesOfFloors(RESTORE_FLOORS, BELOW_RESTORE),
-  'tools/move': [...WORKLOAD, 'core/volume-copy', PLANNER, ...tools('backup', 'members', 'stops')],
+  'tools/move': [
+    ...WORKLOAD,
+    'core/volume-copy',
+    PLANNER,
+    ...tools('backup', 'members', 'databases', 'stops'),
+  ],
   'tools/reassign': [...CLIENT, 'tools/owners'],
   'tools/lint': [...core('base', 'api'), 'cluster/apiserver', ...tools('catalog', 'owners/plan')],
   'tools/lint/render': LINT_INPUT,

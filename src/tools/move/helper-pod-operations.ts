@@ -32,7 +32,7 @@ import { type WritablePath, writable } from '../../core/volume-guard/plan/reason
 import { runHook } from '../../core/workload/run-hook.ts';
 import { mountRequestsOf } from '../backup/objects/claim-users.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
-import { pauseWrites } from '../databases/redis/pause-writes.ts';
+import { stepsFor } from '../databases/databases.ts';
 import { warnOfEmptyVolumes } from '../stops/find-any-file.ts';
 import { hasOwnFilesOnPvc } from '../stops/find-own-files.ts';
 import { findStrayDatabases } from '../stops/find-stray-databases.ts';
@@ -101,7 +101,9 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
     },
     hasOwnFiles: (site, search) => hasOwnFilesOnPvc(clusterOf(site), search, options),
     findStrayDatabases: (site, members) => findStrayDatabases(clusterOf(site), members, options),
-    pauseWrites: (site, pod) => pauseWrites(clusterOf(site), pod, options),
+    async pauseWrites(site, pod) {
+      for (const pause of stepsFor('pauseWrites')) await pause(clusterOf(site), pod, options);
+    },
     open: (order) => openCopy(order, { ...options, requests: requestsOf(order) }),
     runHook: (site, run) => runHook(clusterOf(site).connection, run, signal),
   };

@@ -1,4 +1,5 @@
 // Looks on a pod's PVCs for the files of its databases, which overrule what its manifests suggest.
+import { containerStatusOf } from '../../core/api/core/pod/container-status.ts';
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { isBlock } from '../../core/api/storage/volume-disk.ts';
@@ -14,7 +15,6 @@ import { mountedClaimsOf } from '../catalog/plan/data/workload.ts';
 import { findInVolumes } from './find-any-file.ts';
 import { usesFilesOnPvc } from './look-in-container.ts';
 import type { LookResult, PodWithDataOutside } from './plan/finding-states.ts';
-import { containerStatusOf } from './plan/lost-data.ts';
 import { readerBeside, type PodVolumes } from './reader-beside.ts';
 
 export interface FileSearch extends PodVolumes, Pick<PodWithDataOutside, 'outside'> {}

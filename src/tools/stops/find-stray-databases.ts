@@ -1,5 +1,6 @@
 // Finds the database files of any program that a stop would erase, because they are in its
 // container while its PVCs are empty. An empty PVC alone is no loss, and neither are scratch files.
+import { containerStatusOf } from '../../core/api/core/pod/container-status.ts';
 import { HOST_FALLBACK_ID, HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
@@ -9,7 +10,6 @@ import type { OperationContext } from '../../core/volume-copy/operation-context.
 import { serversOfPod } from '../catalog/plan/data/servers.ts';
 import { allContainers, mountsOf, podWorkloadOf } from '../catalog/plan/data/workload.ts';
 import { askContainer } from './ask-container.ts';
-import { containerStatusOf } from './plan/lost-data.ts';
 import type { StopObjection } from './plan/stop-facts.ts';
 import { anyFileScript, strayFilesScript } from './plan/stray-files.ts';
 

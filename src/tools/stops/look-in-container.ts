@@ -1,5 +1,6 @@
 // Finds out whether an idle server uses the files on its PVC. CouchDB, for example, opens a
 // database without writing to it (`init` in couch_bt_engine.erl of apache/couchdb).
+import { containerStatusOf } from '../../core/api/core/pod/container-status.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
@@ -9,7 +10,6 @@ import { locateContainerPath, SECRET_PATH } from '../catalog/plan/data/data-dire
 import type { DataOutside } from '../catalog/plan/data/data-outside.ts';
 import { mustHaveFiles } from '../catalog/plan/data/persistence.ts';
 import { askContainer } from './ask-container.ts';
-import { containerStatusOf } from './plan/lost-data.ts';
 
 interface IdleServer {
   readonly pod: Pod;

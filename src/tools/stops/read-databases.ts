@@ -43,9 +43,6 @@ function readerOf(client: Client) {
   return { objects, read, readSettings };
 }
 
-/** The ConfigMaps and Secrets that the pod's database servers use. */
-export const readServerSettings = (client: Client, pod: Pod) => readerOf(client).readSettings(pod);
-
 /**
  * Returns an entry for each such server. The pods' own specs count, because a template may already
  * have been corrected.

@@ -17,7 +17,7 @@ import type { ExecCommand, ExecOutcome } from '../../../src/core/client/exec.ts'
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { stopScript } from '../../../src/core/volume-copy/broken-script.ts';
-import { STILL_RECOVERING } from '../../../src/tools/databases/postgresql/recovery-wait.ts';
+import { STILL_RECOVERING } from '../../../src/tools/databases/recovery-wait.ts';
 import { Network, type Outage, isMoment, type Moment } from './network.ts';
 import { pretendRedis } from './pretend-redis.ts';
 import { GROUP } from './random-cluster.ts';

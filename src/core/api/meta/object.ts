@@ -150,3 +150,6 @@ export function deepFreeze<T>(value: T): T {
   for (const child of Object.values(value)) if (typeof child === 'object') deepFreeze(child);
   return value;
 }
+
+/** For messages: `StatefulSet shop/db`. */
+export const titleOf = (object: KubernetesObject) => `${object.kind} ${keyOf(object)}`;

@@ -11,6 +11,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { groupKindOf, isClaim, isVolume } from '../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   controllerOf,
   isTerminating,
   keyOf,
@@ -99,8 +100,6 @@ const TOKEN_TYPE = 'kubernetes.io/service-account-token';
 const TOKEN_ACCOUNT = 'kubernetes.io/service-account.name';
 
 /** `Secret shop/password`, for messages. */
-export const titleOf = (object: KubernetesObject) => `${object.kind} ${keyOf(object)}`;
-
 /** An object that Ordinal does not expect causes such an error, and a full target never does. */
 export const isUnexpectedObjectError = (error: unknown): error is Error =>
   [TypeError, RangeError, SyntaxError].some((type) => error instanceof type);
@@ -267,3 +266,5 @@ const ASSIGNED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   '/Pod': ['nodeName', 'ephemeralContainers'],
   '/Namespace': ['finalizers'],
 };
+
+export { titleOf };

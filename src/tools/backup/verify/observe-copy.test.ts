@@ -3,7 +3,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import type { ExecCommand } from '../../../core/client/exec.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
-import { NO_SERVER_FOUND, STILL_RECOVERING } from '../../databases/postgresql/recovery-wait.ts';
+import { NO_SERVER_FOUND, STILL_RECOVERING } from '../../databases/recovery-wait.ts';
 import { awaitRecoveries } from './observe-copy.ts';
 
 const containers = [{ name: 'db', image: 'postgres:17' }];

@@ -17,18 +17,15 @@ import { listPods } from '../../../core/client/list-pods.ts';
 import { execIn, type OpenCluster } from '../../../core/client/open-cluster.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
-import {
-  NO_SERVER_FOUND,
-  recoveryWaitsOf,
-  STILL_RECOVERING,
-} from '../../databases/postgresql/recovery-wait.ts';
+import { stepsFor } from '../../databases/databases.ts';
+import { NO_SERVER_FOUND, STILL_RECOVERING } from '../../databases/recovery-wait.ts';
+import { liveSet } from '../../members/live-set.ts';
 import { hasRecordedRevision } from '../objects/member-revisions.ts';
 import { notesOtherRevisions } from '../objects/rollouts.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { titleOf } from '../objects/stored-objects.ts';
 import type { ReadBackup } from '../read/read-backup.ts';
 import { awaitWorkloads, belongsTo } from '../restore/in-place/await-members.ts';
-import { liveSet } from '../restore/live/live-set.ts';
 import { containerWithData } from './plan/server-crash.ts';
 import type { MemberResult, Observation } from './plan/verdict.ts';
 import type { VerificationScope } from './verification-scope.ts';
@@ -93,10 +90,14 @@ export async function awaitRecoveries(
   { pods, onCaveat }: Pick<RestoredCopy, 'onCaveat'> & { readonly pods: readonly Pod[] },
   work: OperationContext,
 ) {
-  const waits = pods.flatMap((pod) => recoveryWaitsOf(pod).map((wait) => ({ pod, ...wait })));
+  const waits = pods.flatMap((pod) =>
+    stepsFor('recoveryWaits')
+      .flatMap((waitsOf) => waitsOf(pod))
+      .map((wait) => ({ pod, ...wait })),
+  );
   const recoveries: { doubt: string | undefined }[] = [];
   for (const wait of waits) {
-    const server = `PostgreSQL in ${nameOf(wait.pod)}`;
+    const server = `${wait.database} in ${nameOf(wait.pod)}`;
     let isRecovering = false;
     const onOutput = (output: string) => {
       if (isRecovering || !output.includes(STILL_RECOVERING)) return;
@@ -105,9 +106,7 @@ export async function awaitRecoveries(
     };
     const { failure, output } = await runIn(cluster, { ...wait, onOutput }, work);
     if (!isRecovering) {
-      const cause = output.includes(NO_SERVER_FOUND)
-        ? 'its container shows no readable postmaster.pid'
-        : failure;
+      const cause = output.includes(NO_SERVER_FOUND) ? wait.whyUnseen : failure;
       if (cause) onCaveat(`it was not checked that ${server} has recovered: ${cause}`);
       continue;
     }

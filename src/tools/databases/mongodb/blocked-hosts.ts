@@ -2,27 +2,19 @@
 // it connects to each one to ask. A copy therefore resolves the original's names to an address
 // that cannot be reached. Pure.
 import type { HostAlias, PodSpec } from '../../../core/api/generated/types.ts';
-import {
-  isJsonObject,
-  nameOf,
-  namespaceOf,
-  type KubernetesObject,
-} from '../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { type AnySet, isSet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { owningDatabaseOf } from '../../members/plan/databases-of-set.ts';
-
-/** A TCP connection to the broadcast address fails at once, and sends no packet. */
-const NOWHERE = '255.255.255.255';
+import { isBlockingAlias, NOWHERE } from '../blocking-alias.ts';
 
 export interface MongoDB extends KubernetesObject {
   readonly spec?: {
     readonly clusterDomain?: string;
     readonly template?: { readonly spec?: Partial<PodSpec> };
   };
+  readonly status?: { readonly highestTerm?: number };
 }
-
-export const isBlockingAlias = (value: unknown) => isJsonObject(value) && value['ip'] === NOWHERE;
 
 /** The names of the members of a MongoDB in a backup. `objects` are those of that backup. */
 export function hostsOfMongodb(name: string, objects: readonly KubernetesObject[]): string[] {
@@ -50,7 +42,7 @@ export function blocksHosts(spec: Partial<PodSpec> | undefined, hosts: readonly 
  * The merge patch that blocks the hosts. It replaces those that were blocked before, because they
  * are the copy's own if the data returns to where it came from.
  */
-export function blockingPatch({ spec }: MongoDB, hostnames: readonly string[]) {
+export function blockingPatch({ spec }: Partial<MongoDB>, hostnames: readonly string[]) {
   const present: unknown = spec?.template?.spec?.hostAliases;
   const others = (Array.isArray(present) ? (present as HostAlias[]) : []).filter(
     (alias) => !isBlockingAlias(alias),

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
-import { NO_SERVER_FOUND, recoveryWaitsOf, STILL_RECOVERING } from './recovery-wait.ts';
+import { NO_SERVER_FOUND, STILL_RECOVERING } from '../recovery-wait.ts';
+import { recoveryWaitsOf } from './recovery-wait.ts';
 
 const STARTED = '2026-03-01T00:00:00Z';
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }];

@@ -4,25 +4,20 @@ import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { shellQuote } from '../../../core/base/pure/shell-words.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { serversOfPod } from '../../catalog/plan/data/servers.ts';
-
-/** What the command of a wait prints while the server has not started, or still recovers. */
-export const STILL_RECOVERING = 'ordinal: still recovering';
-/** What it prints if it cannot tell, because it can read no file of a running server. */
-export const NO_SERVER_FOUND = 'ordinal: no server found';
+import { NO_SERVER_FOUND, STILL_RECOVERING, type RecoveryWait } from '../recovery-wait.ts';
 
 /** Where images and charts put the data directory, relative to the mount path of its volume. */
 const DEPTHS = ['', '/*', '/*/*', '/*/*/*'];
 
-export interface RecoveryWait {
-  readonly container: string;
-  /** A shell command that ends when the server no longer recovers. */
-  readonly command: string;
-}
-
 export const recoveryWaitsOf = (pod: Pod): RecoveryWait[] =>
   serversOfPod(pod.spec ?? {})
     .filter(({ database }) => database.protocol?.name === 'postgres')
-    .map(({ container }) => ({ container: container.name, command: commandFor(container, pod) }));
+    .map(({ container }) => ({
+      database: 'PostgreSQL',
+      container: container.name,
+      whyUnseen: 'its container shows no readable postmaster.pid',
+      command: commandFor(container, pod),
+    }));
 
 /**
  * The server's files need neither a port nor a login. It writes its start time to line 3 of

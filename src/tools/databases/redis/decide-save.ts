@@ -1,25 +1,7 @@
 // Decides from a server's own answers whether a backup makes it save. Pure.
 import { formatBytes } from '../../../core/api/meta/byte-size.ts';
+import { type Obstacle, type SaveOutcome } from '../save.ts';
 import type { DiskLook } from './redis-container.ts';
-
-export type SaveOutcome =
-  /** No server runs, or its data is not meant to be in the backup. */
-  | { readonly is: 'skipped' }
-  /** The volume has each key that the server had when it was asked. */
-  | { readonly is: 'stored' }
-  /** The server has neither save points nor an append-only file. */
-  | { readonly is: 'cache'; readonly hasKeys: boolean }
-  /** The server has keys, and writes its files outside the PVCs. */
-  | { readonly is: 'elsewhere' }
-  /** `unasked`: it is not known whether a save is needed. `unsaved`: one is, and was not made. */
-  | ({ readonly is: 'unasked' | 'unsaved' } & Obstacle);
-
-export interface Obstacle {
-  readonly cause: string;
-  readonly remedy: string;
-  /** Not even the server's process was seen. */
-  readonly isUnseen?: true;
-}
 
 export interface ServerFacts extends DiskLook {
   /** The fields of `INFO`. */
@@ -36,11 +18,19 @@ const MARGIN_BYTES = 2 ** 16;
 /** What a change is assumed to add to the dump. */
 const CHANGE_BYTES = 2 ** 10;
 
+const ELSEWHERE = { is: 'elsewhere', hint: 'The query `CONFIG GET dir` shows where' } as const;
+
 export const FAILED: SaveOutcome & Obstacle = {
   is: 'unsaved',
   cause: 'its save has failed',
   remedy: 'It may refuse writes until a save succeeds, so see its log for the cause',
 };
+
+export const asCache = (hasKeys: boolean): SaveOutcome => ({
+  is: 'cache',
+  hasKeys,
+  cause: 'has its append-only file turned off, and no save points',
+});
 
 export const hasFailedToSave = (info: ServerFacts['info']) =>
   info.get('rdb_last_bgsave_status') !== 'ok';
@@ -50,8 +40,8 @@ export function decideSave(facts: ServerFacts): SaveOutcome | 'save' {
   const hasKeys = [...info.keys()].some((name) => /^db\d+$/.test(name));
   if (place === 'excluded') return { is: 'skipped' };
   const isCache = !hasAppendOnlyFile && hasSavePoints === false;
-  if (place === 'no-pvc') return { is: hasKeys && !isCache ? 'elsewhere' : 'skipped' };
-  if (isCache) return { is: 'cache', hasKeys };
+  if (place === 'no-pvc') return hasKeys && !isCache ? ELSEWHERE : { is: 'skipped' };
+  if (isCache) return asCache(hasKeys);
   if (hasAppendOnlyFile || info.get('loading') === '1') return { is: 'stored' };
   // A replica that has loaded its keys from the network counts no change, and has no dump.
   if (info.get('rdb_changes_since_last_save') === '0' && !(hasKeys && facts.lacksDump))

@@ -5,9 +5,10 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import { knownObjectsOf } from '../../catalog/plan/data/known-objects.ts';
 import { serversIn } from '../../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
-import { readServerSettings } from '../../stops/read-databases.ts';
+import { readSettingObjects } from '../../members/setting-objects.ts';
 import { lookAtContainer, withNamedFiles, type RedisContainer } from './redis-container.ts';
 import { openSession, type RedisSession } from './redis-session.ts';
 
@@ -25,8 +26,8 @@ export async function pauseWrites(
   { signal, warn }: OperationContext,
 ): Promise<void> {
   const pauseMs = 1000 * ((pod.spec?.terminationGracePeriodSeconds ?? 30) + MARGIN_SECONDS);
-  const objects = await readServerSettings(cluster.client, pod).catch(() => new Map());
-  for (const server of serversIn(podWorkloadOf(pod), { objects })) {
+  const settings = await readSettingObjects(cluster.client, pod).catch(() => []);
+  for (const server of serversIn(podWorkloadOf(pod), knownObjectsOf(settings))) {
     if (server.database.protocol?.name !== 'redis') continue;
     const cause = await pauseServers({ cluster, pod, server, signal }, pauseMs);
     if (cause === undefined) continue;

@@ -1,15 +1,14 @@
 // Looks at the processes, the files and the disk in the container of a Redis.
+import { containerStatusOf } from '../../../core/api/core/pod/container-status.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import { withTimeout } from '../../../core/base/with-timeout.ts';
 import { ExecFailure } from '../../../core/client/exec-stream.ts';
-import { execInPod } from '../../../core/client/exec.ts';
-import type { OpenCluster } from '../../../core/client/open-cluster.ts';
+import { execIn, type OpenCluster } from '../../../core/client/open-cluster.ts';
 import { isBelow } from '../../catalog/plan/data/data-paths.ts';
 import { serversOfPod, type DatabaseContainer } from '../../catalog/plan/data/servers.ts';
 import { mountsOf } from '../../catalog/plan/data/workload.ts';
-import { containerStatusOf } from '../../stops/plan/lost-data.ts';
 import { commandOf, filesInManifests, sourcesInManifests } from './manifest-settings.ts';
 import { namedPathsOf, type SettingSources } from './server-settings.ts';
 
@@ -43,9 +42,8 @@ export async function runProgram(
   command: readonly string[],
   stdin?: string,
 ): Promise<{ readonly output: string } | 'not-found' | 'unreachable'> {
-  const { connection, exec = (call) => execInPod(connection, call) } = cluster;
   try {
-    const { exitCode, stdout, stderr } = await exec({
+    const { exitCode, stdout, stderr } = await execIn(cluster, {
       namespace: namespaceOf(pod),
       pod: nameOf(pod),
       container: server.container.name,

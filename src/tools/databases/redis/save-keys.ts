@@ -1,8 +1,6 @@
 // Has the Redis servers of one container save the keys that are only in their memory, and waits.
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { poll } from '../../../core/client/poll.ts';
-import { excludedPaths } from '../../backup/format/exclusions.ts';
 import { locateContainerPath } from '../../catalog/plan/data/data-directories.ts';
 import { isBelow } from '../../catalog/plan/data/data-paths.ts';
 import {
@@ -11,14 +9,13 @@ import {
   savesOnPvc,
 } from '../../catalog/plan/data/persistence.ts';
 import { imageFamilyOf } from '../../catalog/plan/families.ts';
+import { type Obstacle, type SaveOutcome, type SaveRequest, type SaveResult } from '../save.ts';
 import {
   decideSave,
   FAILED,
   flushesItsDump,
   hasFailedToSave,
   obstacleOnDisk,
-  type Obstacle,
-  type SaveOutcome,
   type ServerFacts,
 } from './decide-save.ts';
 import { logShowsFailedSave } from './read-save-log.ts';
@@ -38,24 +35,7 @@ import {
   type SettingSources,
 } from './server-settings.ts';
 
-export interface SaveRequest extends RedisContainer {
-  /** The PVCs whose data the backup stores. */
-  readonly claims: readonly PersistentVolumeClaim[];
-  readonly timeoutMs: number;
-}
-
-export interface SaveResult {
-  readonly outcome: SaveOutcome;
-  /**
-   * Has the server save and exit. Present if it depends on a save when it stops, and the kubelet's
-   * signal may never reach it.
-   */
-  readonly shutDown?: (signal: AbortSignal) => Promise<unknown>;
-  /** It has just saved, and the disk may still have the earlier dump under that name. */
-  readonly needsFlush?: boolean;
-  /** It cannot be made to save now, but nothing shows that it would not save when it stops. */
-  readonly savesOnStop?: boolean;
-}
+type Saving = SaveRequest & RedisContainer;
 
 const HOOK_REMEDY = 'Let a hook save its keys, as with --before';
 const PASSWORD_PLACE = "the password into the container's variable REDISCLI_AUTH";
@@ -126,7 +106,7 @@ const directoryOf = ({ process, sources }: FoundServer) =>
 const firstMountOf = ({ realMounts }: ContainerLook) => [...realMounts.values()][0] ?? '/';
 
 async function unaskedServer(
-  request: SaveRequest,
+  request: Saving,
   found: FoundServer,
   why: NoSession,
 ): Promise<SaveResult> {
@@ -154,13 +134,13 @@ async function unaskedServer(
 }
 
 /** Neither the manifests nor the files in the container turn the save points off. */
-function isSavingOn({ server }: SaveRequest, sources: SettingSources): boolean {
+function isSavingOn({ server }: Saving, sources: SettingSources): boolean {
   const written = hasSavePointsIn(sources);
   return !neverSaves(server) && written !== false && written !== null;
 }
 
 async function saveServer(
-  request: SaveRequest,
+  request: Saving,
   found: FoundServer,
   session: RedisSession,
 ): Promise<SaveResult> {
@@ -190,7 +170,7 @@ async function saveServer(
 }
 
 async function readSavePoints(
-  request: SaveRequest,
+  request: Saving,
   { first: { info }, sources: given }: RedisSession,
 ): Promise<boolean | undefined> {
   const file = info.get('config_file');
@@ -208,14 +188,14 @@ async function readSavePoints(
 function placeOf(
   realPath: string,
   { realMounts }: ContainerLook,
-  { server, claims }: SaveRequest,
+  { server, claims, excludedPathsOf }: Saving,
 ): ServerFacts['place'] {
   const [mount = '', real = ''] = [...realMounts].find(([, path]) => isBelow(realPath, path)) ?? [];
   const { volume, inner = '' } = locateContainerPath(mount + realPath.slice(real.length), server);
   const disk = server.workload.disks.find((one) => one.volume === volume);
   if (!disk) return 'no-pvc';
   const claim = claims.find((one) => disk.claims.includes(nameOf(one)));
-  const isStored = claim && !excludedPaths(claim).some((path) => isBelow(inner, `/${path}`));
+  const isStored = claim && !excludedPathsOf(claim).some((path) => isBelow(inner, `/${path}`));
   return isStored ? 'stored-pvc' : 'excluded';
 }
 
@@ -225,7 +205,7 @@ const HAS_CHILD = /already in progress|child process is active/;
 const unsaved = (cause: string, remedy: string): SaveOutcome => ({ is: 'unsaved', cause, remedy });
 
 /** A save that has begun earlier may lack keys, so this waits for it, and then starts its own. */
-async function save(session: RedisSession, request: SaveRequest): Promise<SaveOutcome> {
+async function save(session: RedisSession, request: Saving): Promise<SaveOutcome> {
   let started: Answer | undefined;
   const step = async (): Promise<SaveOutcome | undefined> => {
     const answer = await session.send(started ? [] : ['BGSAVE']);

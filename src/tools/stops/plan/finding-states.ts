@@ -1,9 +1,10 @@
 // What follows from the finding that a database is outside its PVC: its state, and what each
 // command does in that state. `lint` and `audit` judge templates instead of pods, and never look.
+import { containerStatusOf } from '../../../core/api/core/pod/container-status.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import type { DataOutside } from '../../catalog/plan/data/data-outside.ts';
 import { mustHaveFiles } from '../../catalog/plan/data/persistence.ts';
-import { containerStatusOf, hasFilesToLose } from './lost-data.ts';
+import { hasFilesToLose } from './lost-data.ts';
 
 /** The result of a look at PVCs. Only `absent` is evidence that the files are elsewhere. */
 export type LookResult = 'found' | 'absent' | 'not-examined';

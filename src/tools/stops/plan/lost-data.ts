@@ -1,6 +1,7 @@
 // The reasons against a stop that would lose data.
+import { containerStatusOf } from '../../../core/api/core/pod/container-status.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
-import type { Container, Pod } from '../../../core/api/generated/types.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import {
@@ -26,12 +27,6 @@ export function correctionOf(outside: DataOutside): string {
   const check = checkAdvice(outside);
   return check ? `${check}; if that is not on a PVC, ${steps}` : steps;
 }
-
-/** A server may also run as a sidecar, which is an init container. */
-export const containerStatusOf = ({ status }: Pod, container: Container) =>
-  [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].find(
-    ({ name }) => name === container.name,
-  );
 
 /** A container's own files end with it. Only a volume of the pod outlasts a crash. */
 export function hasFilesToLose(pod: Pod, { server, directory }: DataOutside): boolean {

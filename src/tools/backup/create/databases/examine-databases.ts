@@ -15,6 +15,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { DataOutside } from '../../../catalog/plan/data/data-outside.ts';
 import { knownObjectsOf } from '../../../catalog/plan/data/known-objects.ts';
 import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
+import { savingServersOf } from '../../../databases/databases.ts';
 import { lookForOwnFiles } from '../../../stops/find-own-files.ts';
 import { actionsOn, type PodWithDataOutside } from '../../../stops/plan/finding-states.ts';
 import { readDataOutside } from '../../../stops/read-databases.ts';
@@ -31,10 +32,10 @@ import {
   type CopiedUser,
   type CopyMethod,
 } from './empty-volumes.ts';
-import { hasAppendOnlyFile } from './find-file.ts';
+import { hasFileOnClaims } from './find-file.ts';
 import { absenceText, absentByFinding, absentByMeasure } from './missing-databases.ts';
 import { findSplitDatabase, type SplitDatabase } from './split-databases.ts';
-import { redisContainersOf, UnsavedKeys } from './unsaved-keys.ts';
+import { UnsavedKeys } from './unsaved-keys.ts';
 import { lookInDirectory, unstoredDatabases } from './unstored-databases.ts';
 
 export interface ExaminedDatabases {
@@ -45,7 +46,7 @@ export interface ExaminedDatabases {
   /** Whether a stop may put the first file on the user's PVCs, and is not known to lose data. */
   mayWriteOnStop(user: ClaimUser, pod: Pod): Promise<boolean>;
   /**
-   * Has each Redis on these PVCs of one namespace save. Call it before the hooks. Returns false if
+   * Has each server on these PVCs of one namespace save. Call it before the hooks. Returns false if
    * one has keys only in memory that a stop would lose.
    */
   saveKeys(users: readonly ClaimUser[], copy?: { readonly stopsPods: boolean }): Promise<boolean>;
@@ -76,7 +77,7 @@ export async function examineDatabases(
   const unstored = await unstoredDatabases(cluster, { objects, known }, work);
   const copies = new Map<string, CopiedUser>();
   const keys = new UnsavedKeys(cluster, work);
-  const redisPodsOf = redisPodFinder(cluster, objects);
+  const savingPodsOf = savingPodFinder(cluster, objects);
   const findingOf = async (pod: Pod) => {
     const findings = (await readDataOutside(cluster.client, [pod]))
       .map((finding) => ({ ...finding, look: looks.get(serverKey(finding)) }))
@@ -103,12 +104,12 @@ export async function examineDatabases(
       // A pod that is stopped for its copy does not run the hooks in its annotations.
       const hooks = stopsPods ? { ...subject.hooks, ignoreHookAnnotations: true } : subject.hooks;
       let isSaved = true;
-      for (const { user, pod } of await redisPodsOf(users)) {
+      for (const { user, pod } of await savingPodsOf(users)) {
         const running = {
           ...describe(user, pod),
           hasHook: hookOf(pod, 'before', hooks) !== undefined,
-          hasAppendOnlyFile: (claims: ClaimUser['claims']) =>
-            hasAppendOnlyFile(cluster, { ...user, claims, helper: subject.helper }, work),
+          hasFile: (name: string, claims: ClaimUser['claims']) =>
+            hasFileOnClaims(cluster, { ...user, pod, name, claims, helper: subject.helper }, work),
         };
         if (!(await keys.save(running))) isSaved = false;
       }
@@ -135,17 +136,17 @@ export async function examineDatabases(
   };
 }
 
-const hasRedis = (spec: Pod['spec']) => redisContainersOf(spec).length > 0;
+const maySave = (spec: Pod['spec']) => savingServersOf(spec).length > 0;
 
-/** Several pods may use one PVC. They are listed only in the namespaces that have a Redis. */
-function redisPodFinder({ client }: OpenCluster, objects: readonly KubernetesObject[]) {
-  const workloads = objects.filter((object) => hasRedis(podTemplateOf(object)?.spec));
+/** Several pods may use one PVC. They are listed only in the namespaces with such a server. */
+function savingPodFinder({ client }: OpenCluster, objects: readonly KubernetesObject[]) {
+  const workloads = objects.filter((object) => maySave(podTemplateOf(object)?.spec));
   const namespaces = new Set(workloads.map(namespaceOf));
   return async (users: readonly ClaimUser[]) => {
     const namespace = namespaceOf(users[0]!.claims[0]!);
-    if (!namespaces.has(namespace) && !users.some(({ member }) => hasRedis(member.pod?.spec)))
+    if (!namespaces.has(namespace) && !users.some(({ member }) => maySave(member.pod?.spec)))
       return [];
-    const pods = (await listPods(client, namespace)).filter(({ spec }) => hasRedis(spec));
+    const pods = (await listPods(client, namespace)).filter(({ spec }) => maySave(spec));
     return users.flatMap((user) => podsUsing(user.claims, pods).map((pod) => ({ user, pod })));
   };
 }

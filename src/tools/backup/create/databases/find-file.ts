@@ -1,38 +1,21 @@
-// Looks at the PVCs of a Redis that cannot be asked, whose container may not even have a shell.
-import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+// Looks for a file on the PVCs of a pod, whose container may not even have a shell.
+import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import {
-  mountAll,
-  outputOf,
-  withHelper,
-  type HelperPodRequirements,
-} from '../../../../core/volume-copy/helper-job.ts';
+import { outputOf, withHelper } from '../../../../core/volume-copy/helper-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { runningUserOf } from '../../../../core/volume-copy/running-user.ts';
 import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
 import { findInVolumes } from '../../../stops/find-any-file.ts';
-import type { ClaimUser } from '../../objects/claim-users.ts';
+import { readerBeside, type PodVolumes } from '../../../stops/reader-beside.ts';
 
 /** False also if the PVCs cannot be examined. It throws only if the operation is aborted. */
-export async function hasAppendOnlyFile(
+export async function hasFileOnClaims(
   cluster: OpenCluster,
-  {
-    member,
-    claims,
-    helper,
-  }: Pick<ClaimUser, 'member' | 'claims'> & { helper: HelperPodRequirements },
+  { name, ...volumes }: PodVolumes & { readonly name: string },
   work: OperationContext,
 ): Promise<boolean> {
-  const mounts = claims.map((claim) => ({ claim: nameOf(claim), isRaw: false }));
-  const request = {
-    ...helper,
-    namespace: namespaceOf(claims[0]!),
-    member,
-    placement: 'beside-member' as const,
-    volumes: mountAll(mounts, { readOnly: true }),
-    findUser: () => runningUserOf(cluster, member),
-  };
-  const find = `${findInVolumes([...claims.keys()])} -type f -name '*.aof' -print -quit`;
+  const { claims } = volumes;
+  const request = readerBeside(cluster, volumes);
+  const find = `${findInVolumes([...claims.keys()])} -type f -name ${shellWord(name)} -print -quit`;
   let found = '';
   // The loss of this helper pod is no reason to restart the whole backup.
   const apart = { ...work, onHelperLost: undefined };

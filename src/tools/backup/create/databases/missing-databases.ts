@@ -1,4 +1,5 @@
 // Decides which PVCs make a backup partial, because they were seen to lack their database. Pure.
+import { containerStatusOf } from '../../../../core/api/core/pod/container-status.ts';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
 import { ownDisksOf } from '../../../catalog/plan/data/data-directories.ts';
@@ -9,7 +10,7 @@ import {
 } from '../../../catalog/plan/data/data-outside.ts';
 import { mustHaveFiles } from '../../../catalog/plan/data/persistence.ts';
 import type { DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
-import { containerStatusOf, correctionOf } from '../../../stops/plan/lost-data.ts';
+import { correctionOf } from '../../../stops/plan/lost-data.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import { missingData } from '../../format/partial.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';

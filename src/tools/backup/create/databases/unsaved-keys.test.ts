@@ -129,7 +129,7 @@ async function backUp(layout: Layout) {
     title: 'StatefulSet shop/db',
     known: { objects: new Map([['Secret/shop/conf', secret]]) },
     hasHook,
-    hasAppendOnlyFile: async () => layout.volumeHasAof === true,
+    hasFile: async (name: string) => name === '*.aof' && layout.volumeHasAof === true,
   } as never);
   const reasons = keys.missing.map(({ reason }) => reason).join();
   expect([...shown, ...warnings, reasons].join('\n')).not.toContain(WORD);

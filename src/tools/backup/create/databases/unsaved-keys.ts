@@ -1,5 +1,6 @@
-// What a backup does about the keys that Redis and its relatives have only in memory.
-import type { PersistentVolumeClaim, Pod, PodSpec } from '../../../../core/api/generated/types.ts';
+// What a backup does about the keys that a database has only in memory.
+import { containerStatusOf } from '../../../../core/api/core/pod/container-status.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import {
   isTerminating,
   keyOf,
@@ -14,23 +15,13 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { ownDisksOf } from '../../../catalog/plan/data/data-directories.ts';
-import {
-  keepsWritesInMemory,
-  mustHaveFiles,
-  neverSaves,
-} from '../../../catalog/plan/data/persistence.ts';
-import {
-  serversOfPod,
-  type DatabaseContainer,
-  type Server,
-} from '../../../catalog/plan/data/servers.ts';
+import { type DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
-import type { SaveOutcome } from '../../../databases/redis/decide-save.ts';
-import { saveKeys, type SaveResult } from '../../../databases/redis/save-keys.ts';
-import { containerStatusOf } from '../../../stops/plan/lost-data.ts';
+import { savingServersOf } from '../../../databases/databases.ts';
+import { type SaveOutcome, type SaveRequest, type SaveResult } from '../../../databases/save.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
+import { excludedPaths } from '../../format/exclusions.ts';
 import { missingData } from '../../format/partial.ts';
 import { EXCLUDE_ANNOTATION } from '../../plan/excluded-claims.ts';
 import type { PodWithClaims } from './empty-volumes.ts';
@@ -40,7 +31,7 @@ export interface RunningPod extends PodWithClaims {
   /** A hook runs in the pod before its volumes are read. */
   readonly hasHook: boolean;
   /** Looks at the PVCs without the container's help. */
-  hasAppendOnlyFile(claims: readonly PersistentVolumeClaim[]): Promise<boolean>;
+  hasFile(name: string, claims: readonly PersistentVolumeClaim[]): Promise<boolean>;
 }
 
 interface SavedServer {
@@ -62,20 +53,6 @@ const DEFAULT_GRACE_SECONDS = 30;
 const BY_STOP = 'It also saves them if the backup stops its pod, as with --without-snapshots';
 const FOR_A_CACHE = `If it is a cache, give the PVC the annotation ${EXCLUDE_ANNOTATION}=true`;
 
-/**
- * A script may start the server beside a Sentinel or a client, so each container of such an image
- * is looked at. Its processes show whether it has a server.
- */
-export function redisContainersOf(spec: Partial<PodSpec> = {}): Server[] {
-  const servers = serversOfPod(spec);
-  const others = (spec.containers ?? []).flatMap((container): Server[] => {
-    const database = databaseOf(container);
-    const isServer = servers.some((server) => server.container === container);
-    return database && !isServer ? [{ container, database, recognizedBy: 'image' }] : [];
-  });
-  return [...servers, ...others].filter(({ database }) => database.persistence);
-}
-
 export class UnsavedKeys {
   readonly #cluster: OpenCluster;
   readonly #work: OperationContext;
@@ -93,7 +70,7 @@ export class UnsavedKeys {
   async save(running: RunningPod): Promise<boolean> {
     const { pod } = running;
     let isSaved = true;
-    for (const found of redisContainersOf(pod.spec)) {
+    for (const { save, ...found } of savingServersOf(pod.spec)) {
       const server = { ...found, workload: podWorkloadOf(pod), application: running.known };
       const own = ownDisksOf(server).flatMap((disk) => disk.claims);
       const claims = running.claims.filter((claim) => own.includes(nameOf(claim)));
@@ -105,31 +82,36 @@ export class UnsavedKeys {
       const isFinal =
         earlier?.results.some(({ outcome }) => outcome.is === 'unsaved') &&
         uidOf(earlier.pod) === uidOf(pod);
-      const saved = isFinal ? earlier! : await this.#saveServer(server, { ...running, claims });
+      const saved = isFinal
+        ? earlier!
+        : await this.#saveServer(save, server, { ...running, claims });
       this.#servers.set(key, saved);
       isSaved &&= saved.missing.length === 0 || saved.needsStop;
     }
     return isSaved;
   }
 
-  async #saveServer(server: DatabaseContainer, running: RunningPod): Promise<SavedServer> {
+  async #saveServer(
+    save: (request: SaveRequest) => Promise<SaveResult[]>,
+    server: DatabaseContainer,
+    running: RunningPod,
+  ): Promise<SavedServer> {
     const { pod, claims, title, hasHook } = running;
     const { signal, warn } = this.#work;
     const timeoutMs = timeoutOf(this.#work);
-    const request = { cluster: this.#cluster, pod, server, claims, signal, timeoutMs };
-    const results = await saveKeys(request);
+    const request = { cluster: this.#cluster, pod, server, claims, hasHook, signal, timeoutMs };
+    const hasFile = (name: string) => running.hasFile(name, claims);
+    const results = await save({ ...request, hasFile, excludedPathsOf: excludedPaths });
     if (results.some(({ needsFlush }) => needsFlush)) this.#unflushed.add(uidOf(pod));
-    const outcomes: SaveOutcome[] = [];
-    for (const { outcome } of results)
-      outcomes.push(outcome.is === 'unasked' ? await excused(outcome, server, running) : outcome);
+    const outcomes = results.map(({ outcome }) => outcome);
     const { name, persistence } = server.database;
-    const warns = outcomes.some(({ is }) => is === 'cache') && !hasHook;
+    const cache = outcomes.find((outcome) => outcome.is === 'cache');
+    const warns = cache !== undefined && !hasHook;
     if (warns)
       warn(
-        `warning: ${name} in ${title} has its append-only file turned off, and no save points, so the backup lacks the keys that were written since its last save. ${persistence?.advice} ${FOR_A_CACHE}`,
+        `warning: ${name} in ${title} ${cache.cause}, so the backup lacks the keys that were written since its last save. ${persistence?.advice} ${FOR_A_CACHE}`,
       );
-    const lacking = outcomes
-      .map((outcome, at) => ({ outcome, savesOnStop: results[at]!.savesOnStop === true }))
+    const lacking = results
       .map((result) => ({ ...result, items: missingItemsOf(result, server, running) }))
       .filter(({ items }) => items.length > 0);
     const missing = lacking.flatMap(({ items }) => items);
@@ -210,27 +192,6 @@ export class UnsavedKeys {
   }
 }
 
-/** A server that cannot be asked needs no save if something else shows that. */
-async function excused(
-  outcome: SaveOutcome,
-  server: DatabaseContainer,
-  running: RunningPod,
-): Promise<SaveOutcome> {
-  const skipped = { is: 'skipped' } as const;
-  // Other programs use the port, the directory and the image of Redis too.
-  const isLikely = serversOfPod(server.workload.pod).some(
-    ({ container, recognizedBy }) =>
-      container === server.container && (recognizedBy === 'image' || recognizedBy === 'command'),
-  );
-  if (!isLikely && outcome.is === 'unasked' && outcome.isUnseen) return skipped;
-  if (mustHaveFiles(server) || running.hasHook) return skipped;
-  if (neverSaves(server))
-    return keepsWritesInMemory(server) ? { is: 'cache', hasKeys: true } : skipped;
-  // The file stays on the volume after the option has been turned off.
-  const hasFile = !keepsWritesInMemory(server) && (await running.hasAppendOnlyFile(running.claims));
-  return hasFile ? skipped : outcome;
-}
-
 function missingItemsOf(
   { outcome, savesOnStop }: SaveResult,
   { database }: DatabaseContainer,
@@ -238,7 +199,7 @@ function missingItemsOf(
 ): LeftOutItem[] {
   const subject = `${database.name} in pod ${nameOf(pod)}`;
   if (outcome.is === 'elsewhere' && !isAccepted) {
-    const reason = `the database is not in the backup, because ${subject} saves its keys outside its PVCs. The query \`CONFIG GET dir\` shows where. Take a dump first, then mount the PVC there, and load the dump. ${FOR_A_CACHE}`;
+    const reason = `the database is not in the backup, because ${subject} saves its keys outside its PVCs. ${outcome.hint}. Take a dump first, then mount the PVC there, and load the dump. ${FOR_A_CACHE}`;
     return claims.map((claim) => missingData.database(keyOf(claim), reason));
   }
   if (outcome.is !== 'unasked' && outcome.is !== 'unsaved') return [];

@@ -1,11 +1,11 @@
 // Finds out how containers end when their pods are deleted. A poll would miss that last status.
+import { containerStatusOf } from '../../../../core/api/core/pod/container-status.ts';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { pods } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { poll } from '../../../../core/client/poll.ts';
 import type { WatchEvent } from '../../../../core/client/transport.ts';
-import { containerStatusOf } from '../../../stops/plan/lost-data.ts';
 
 interface PodContainer {
   readonly pod: Pod;

@@ -1,9 +1,9 @@
 // Which volumes of a pod must be flushed before their snapshots, and how. Pure.
+import { containerStatusOf } from '../../../../core/api/core/pod/container-status.ts';
 import { containersOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { isBlock } from '../../../../core/api/storage/volume-disk.ts';
-import { containerStatusOf } from '../../../stops/plan/lost-data.ts';
 import type { PodVolumes } from '../../../stops/reader-beside.ts';
 import type { PodHook } from '../hooks/plan-hooks.ts';
 

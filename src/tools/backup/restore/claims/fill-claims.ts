@@ -46,13 +46,13 @@ import {
   deletedWith,
 } from '../../../../core/volume-guard/plan/reason.ts';
 import { finishVolumeReturns } from '../../../../core/volume-guard/return-volume.ts';
+import { liveSet } from '../../../members/live-set.ts';
 import type { StoredVolumeFiles } from '../../format/backup-format.ts';
 import { claimUsers, mountRequestsOf, type ClaimUser } from '../../objects/claim-users.ts';
 import { viewNamespace } from '../../objects/namespace-view.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import { existingClaimsError } from '../live/claim-facts.ts';
-import { liveSet } from '../live/live-set.ts';
 import { claimState } from '../plan/claim-state.ts';
 import { awaitBinding } from './await-binding.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';

@@ -17,9 +17,10 @@ import {
   memberClaimParts,
   podNameOf,
 } from '../../../../core/api/ordinal/members.ts';
+import { operatedKind, stepsFor } from '../../../databases/databases.ts';
+import { type RecordRules } from '../../../databases/steps.ts';
 import { isCoordinationRecord } from '../../../members/plan/coordination-record.ts';
 import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
-import { synchronousMembersIn } from '../../../members/plan/patroni.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
@@ -73,11 +74,11 @@ export function partsOfCopy(stored: readonly KubernetesObject[], copy: PresentCo
 
 /**
  * True for the PVC of a member that the copy will not start. Operators with data records start all
- * members of the backup, except that of MongoDB, whose data names only the original's members.
+ * members of the backup, unless the data names only the original's members.
  */
 function isSurplusClaim(claim: string, live: KubernetesObject): boolean {
-  if (!isSet(live) || (dataRecordsOf(live) && owningDatabaseOf(live)?.kind !== 'MongoDB'))
-    return false;
+  const keepsItsSize = operatedKind(owningDatabaseOf(live)?.kind)?.copyKeepsItsSize;
+  if (!isSet(live) || (dataRecordsOf(live) && !keepsItsSize)) return false;
   const parts = memberClaimParts(claim, live);
   return !!parts && isBeyondReplicas(live, Number(parts.ordinal));
 }
@@ -132,13 +133,18 @@ export function backupForCopy(
 
 /**
  * A smaller copy may have none of the members that had every acknowledged write. Its first member
- * then gets the volumes of the leader, and takes its place in Patroni's record.
+ * then gets the volumes of the leader, and takes its place in the coordination record.
  */
 function withDataOfLeader(backup: ReadBackup, set: AnySet): ReadBackup {
+  return stepsFor('records').reduce((sofar, rules) => withLeaderFirst(sofar, set, rules), backup);
+}
+
+function withLeaderFirst(backup: ReadBackup, set: AnySet, rules: RecordRules): ReadBackup {
   const record = backup.objects.find(
-    (object) => synchronousMembersIn(object).length > 0 && isCoordinationRecord(object, [set]),
+    (object) =>
+      rules.membersWithAllWrites(object).length > 0 && isCoordinationRecord(object, [set]),
   );
-  const current = (record ? synchronousMembersIn(record) : []).map((pod) =>
+  const current = (record ? rules.membersWithAllWrites(record) : []).map((pod) =>
     Number(ordinalInName(pod, nameOf(set))),
   );
   const running = activeOrdinalsOf(set);
@@ -152,7 +158,7 @@ function withDataOfLeader(backup: ReadBackup, set: AnySet): ReadBackup {
     const claim = to[from.indexOf(files.claim)];
     return claim ? { ...files, claim } : [];
   });
-  const annotations = { leader: podNameOf(set, first) };
+  const annotations = rules.annotationsForOnly(podNameOf(set, first));
   const changed = { ...record, metadata: { ...record.metadata, annotations } };
   return {
     ...backup,

@@ -15,7 +15,7 @@ import {
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { isBelow } from '../../../catalog/plan/data/data-paths.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
-import { isBlockingAlias } from '../../../databases/mongodb/blocked-hosts.ts';
+import { isBlockingAlias } from '../../../databases/blocking-alias.ts';
 import { sharedVolumesOf, volumeText, writtenVolumesOf } from '../../objects/shared-volumes.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { originalsOf } from '../plan/copy-record.ts';

@@ -1,30 +1,14 @@
 // Resets the ConfigMaps in which an application such as Patroni records its leader. With records
 // that are newer than its data, no member would take the lead.
-import {
-  nameOf,
-  namespacedName,
-  namespaceOf,
-  type KubernetesObject,
-} from '../../../../core/api/meta/object.ts';
+import { nameOf, namespacedName, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { configMaps } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { listAll } from '../../../../core/client/list-all.ts';
+import { stepsFor } from '../../../databases/databases.ts';
 import { isCoordinationRecord } from '../../../members/plan/coordination-record.ts';
-import {
-  isConfigurationRecord,
-  synchronousMembersIn,
-  WITHOUT_DATABASE,
-} from '../../../members/plan/patroni.ts';
+import { coordinationRecords } from '../../../members/read-coordination-records.ts';
 import { objectCreator } from '../objects/create-objects.ts';
-
-export async function coordinationRecords(client: Client, sets: readonly AnySet[]) {
-  if (sets.length === 0) return [];
-  const namespace = namespaceOf(sets[0]!);
-  const { items } = await listAll(client.resource(configMaps), { namespace });
-  return items.filter((configMap) => isCoordinationRecord(configMap, sets));
-}
 
 /**
  * Replaces the live coordination records with those from the backup, as a restore into an empty
@@ -53,16 +37,17 @@ export async function resetRecordsOfCopy(
   { sets, stored }: { sets: readonly AnySet[]; stored: readonly KubernetesObject[] },
 ): Promise<string[]> {
   const api = client.resource(configMaps);
+  const rules = stepsFor('records');
   const old = await coordinationRecords(client, sets);
   for (const record of old) {
     const name = namespacedName(record);
-    if (isConfigurationRecord(record))
-      await api.patch(name, { type: 'merge', body: WITHOUT_DATABASE });
+    const body = rules.map(({ patchInCopy }) => patchInCopy(record)).find(Boolean);
+    if (body) await api.patch(name, { type: 'merge', body });
     else await api.delete(name).catch(ignoring(isNotFound));
   }
   const records = stored.filter((object) => isCoordinationRecord(object, sets));
   await objectCreator(client).make(
-    records.filter((object) => synchronousMembersIn(object).length > 0),
+    records.filter((object) => rules.some((one) => one.membersWithAllWrites(object).length > 0)),
   );
   return old.map(nameOf);
 }

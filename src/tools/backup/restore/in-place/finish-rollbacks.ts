@@ -25,12 +25,12 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { parseImage } from '../../../catalog/plan/image.ts';
+import { liveSet } from '../../../members/live-set.ts';
 import { revisionsByOrdinal } from '../../objects/member-revisions.ts';
 import { isUndone, notesOtherRevisions, setVersionsToRestore } from '../../objects/rollouts.ts';
 import { setWithRevisionTemplate } from '../../objects/set-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { patchPod } from '../blockers/blocker.ts';
-import { liveSet } from '../live/live-set.ts';
 import { isForCopy, type RestoreDecision } from '../plan/decide-restore.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { imagesOf } from './rollback-advice.ts';

@@ -34,12 +34,12 @@ import {
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
+import { liveSet } from '../../../members/live-set.ts';
 import type { NamespaceView } from '../../objects/namespace-view.ts';
 import { operatedObjects } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
-import { liveSet } from '../live/live-set.ts';
 import type { RestoredMember } from './restored-members.ts';
 
 export interface OperatedSet {

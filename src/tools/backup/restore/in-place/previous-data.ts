@@ -12,6 +12,7 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { coordinationRecords } from '../../../members/read-coordination-records.ts';
 import { backupObjects } from '../../create/objects/backup-objects.ts';
 import { lastBackupIfEncrypted } from '../../create/writing/clear-text.ts';
 import type { BackupOutput } from '../../create/writing/part-writer.ts';
@@ -34,7 +35,6 @@ import { changedKeys, type RestoredPasswords } from '../plan/plan-passwords.ts';
 import { storedSubject } from '../request/open-backup.ts';
 import { restoreRecordFor, backupPathOf, type DecidedRestore } from '../request/restore-command.ts';
 import type { ReplacedData } from '../request/restore-options.ts';
-import { coordinationRecords } from './coordination-records.ts';
 import type { VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { presentSecrets } from './secrets/restore-passwords.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { fcvObstacle, identitiesIn, withDatabaseCaveat, withOperatorCa } from './own-databases.ts';
+import { operatedKind } from '../../../databases/databases.ts';
+import { withDatabaseCaveat, withOperatorCa } from './own-databases.ts';
 
 const annotated = (key: string, value: string) => ({
   apiVersion: 'v1',
@@ -23,15 +24,20 @@ test.each([
   'a MongoDB version that supports the FCVs "%s" is refused for data with the FCV %s: %s',
   (supported, fcv, isRefused) => {
     const claims = [annotated('feature-compatibility-version', fcv)];
-    expect(fcvObstacle(annotated('supported-fcvs', supported), claims) !== undefined).toBe(
-      isRefused,
-    );
+    expect(
+      operatedKind('MongoDB')!.obstacleToStart!(annotated('supported-fcvs', supported), claims) !==
+        undefined,
+    ).toBe(isRefused);
   },
 );
 
 test("a database is identified by its replica set or by its ring's host IDs", () => {
   const ring = { ...annotated('other', ''), data: { 'host-ids': 'a\nb' } };
-  expect(identitiesIn([annotated('replica-set-id', 'rs'), ring])).toEqual(['rs', 'a', 'b']);
+  const objects = [annotated('replica-set-id', 'rs'), ring];
+  const identities = ['MongoDB', 'Cassandra'].map((kind) =>
+    operatedKind(kind)!.identitiesIn(objects),
+  );
+  expect(identities).toEqual([['rs'], ['a', 'b']]);
 });
 
 test("the user's TLS certificate is dropped only from a copy of a database that Ordinal's operators manage", () => {

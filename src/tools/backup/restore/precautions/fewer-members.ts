@@ -8,11 +8,11 @@ import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { liveSet } from '../../../members/live-set.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { restoreArguments } from '../../plan/restore-record.ts';
 import { stallNote } from '../in-place/in-place-plan.ts';
-import { liveSet } from '../live/live-set.ts';
 import { storedSubject } from '../request/open-backup.ts';
 import { restoreRecordFor, type DecidedRestore } from '../request/restore-command.ts';
 

@@ -9,7 +9,7 @@ import { isStopped, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { type Warning } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { liveSet } from '../live/live-set.ts';
+import { liveSet } from '../../../members/live-set.ts';
 
 /** One message for each set or its owner. A set that exists stays as it is, whatever was stored. */
 export async function notesOnStoppedSets(

@@ -1,10 +1,10 @@
 // Reads the set in the cluster that a stored one stands for.
-import { namespacedName, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
-import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { statefulSets } from '../../../../core/api/resources.ts';
-import type { Client } from '../../../../core/client/client.ts';
-import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
+import { namespacedName, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
+import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { statefulSets } from '../../core/api/resources.ts';
+import type { Client } from '../../core/client/client.ts';
+import { withAcceptedSpec } from '../../core/workload/accepted-set.ts';
 
 /**
  * Reads the live set of this name, of either kind. A StatefulSet may have become an OrdinalSet

@@ -1,0 +1,19 @@
+// The steps for PostgreSQL, with or without Patroni.
+import type { DatabaseSteps } from '../steps.ts';
+import { checkPatroni } from './check-patroni.ts';
+import {
+  isConfigurationRecord,
+  synchronousMembersIn,
+  WITHOUT_DATABASE,
+} from './patroni-records.ts';
+import { recoveryWaitsOf } from './recovery-wait.ts';
+
+export const POSTGRESQL_STEPS: DatabaseSteps = {
+  beforeRefresh: checkPatroni,
+  recoveryWaits: recoveryWaitsOf,
+  records: {
+    patchInCopy: (record) => (isConfigurationRecord(record) ? WITHOUT_DATABASE : undefined),
+    membersWithAllWrites: synchronousMembersIn,
+    annotationsForOnly: (leader) => ({ leader }),
+  },
+};
