@@ -6,7 +6,7 @@ import {
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
-import { findSentinel } from '../members/find-sentinel.ts';
+import { findSentinel } from '../databases/redis/find-sentinel.ts';
 import { replicaSetsOf, voterRoleOf } from '../members/plan/companions.ts';
 import { membershipOf } from '../members/plan/membership.ts';
 import { titleOfWatcher, type Watcher } from '../members/plan/sentinels.ts';

@@ -45,10 +45,7 @@ export async function checkBlockedHosts(
   if (!blocksHosts(spec, hosts)) {
     const owner = mongodb ?? { ...live, kind: 'MongoDB' };
     const message = `with the original's data, the members of ${titleOf(owner)} would connect to those of the original, so nothing was changed`;
-    const steps = [
-      patchCommand(owner, blockingPatch(mongodb ?? {}, hosts)),
-      again,
-    ];
+    const steps = [patchCommand(owner, blockingPatch(mongodb ?? {}, hosts)), again];
     const action = `make the original's names unreachable for the copy, which restarts its members one at a time, and keep that in its manifest: ${quoted(...steps)}`;
     throw new OrdinalError('ORD_RESTORE_REACH', message, { action });
   }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { tieBySentinel } from '../../../databases/redis/tie-by-sentinel.ts';
 import { buildApplication } from './members.fixture.ts';
-import { tieBySentinel } from './tie-by-sentinel.ts';
 
 function setOf(name: string, script: string, replicas = 1): AnySet {
   const [set] = buildApplication({ image: 'redis:7', command: ['sh', '-c', script], replicas });

@@ -4,12 +4,17 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import { runsGalera } from '../../../catalog/plan/galera.ts';
+import {
+  keepsShortNames,
+  settingsInCopy,
+  tieBySentinel,
+  type Copying,
+} from '../../../databases/redis/tie-by-sentinel.ts';
 import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
 import { namesServiceIn } from '../../../members/plan/member-addresses.ts';
 import { memberSettingsOf } from '../../../members/plan/member-settings.ts';
 import type { MembershipFacts } from '../../../members/plan/membership.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
-import { keepsShortNames, settingsInCopy, tieBySentinel, type Copying } from './tie-by-sentinel.ts';
 
 type Original = MembershipFacts & { readonly set: AnySet };
 

@@ -1,28 +1,31 @@
 // A Galera cluster whose members all stop starts again only from one that is safe to bootstrap. A
 // backup of a running cluster has none.
-import { isControlledBy, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { memberClaimParts, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
-import { quoted, quotedCommand } from '../../../../core/base/pure/command.ts';
-import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
-import { listPods } from '../../../../core/client/list-pods.ts';
-import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
-import { MYSQL } from '../../../catalog/plan/databases/mysql.ts';
+import { isControlledBy, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts, ordinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
+import { quoted, quotedCommand } from '../../../core/base/pure/command.ts';
+import { asWarning, type Concern } from '../../../core/base/pure/concern.ts';
+import { listPods } from '../../../core/client/list-pods.ts';
+import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { titleOf } from '../../backup/objects/stored-objects.ts';
+import { findUnfinishedRestores } from '../../backup/plan/unfinished-restore.ts';
+import { findStoredFile, readStoredText } from '../../backup/restore/in-place/stored-files.ts';
+import type {
+  CheckedRestore,
+  ReplacedWorkload,
+} from '../../backup/restore/precautions/precaution.ts';
+import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
+import { MYSQL } from '../../catalog/plan/databases/mysql.ts';
 import {
   bootstrapCommands,
   GALERA_STATE_FILE,
   NEW_CLUSTER_OPTION,
   parseGaleraState,
   runsGalera,
-} from '../../../catalog/plan/galera.ts';
-import { databasesOfSet } from '../../../members/plan/databases-of-set.ts';
-import { memberSettingsOf } from '../../../members/plan/member-settings.ts';
-import { readSettingObjects } from '../../../members/setting-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
-import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
-import { findStoredFile, readStoredText } from '../in-place/stored-files.ts';
-import type { CheckedRestore, ReplacedWorkload } from './precaution.ts';
+} from '../../catalog/plan/galera.ts';
+import { databasesOfSet } from '../../members/plan/databases-of-set.ts';
+import { memberSettingsOf } from '../../members/plan/member-settings.ts';
+import { readSettingObjects } from '../../members/setting-objects.ts';
 
 type MemberState = ReturnType<typeof parseGaleraState> & { readonly pod: string };
 

@@ -1,22 +1,17 @@
 // Decides whether a Sentinel ties a new copy to the original. Sentinels, their primary and its
 // replicas learn of each other, however they are divided into workloads. Pure.
-import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { SENTINEL } from '../../../catalog/plan/peers.ts';
-import { databasesOfSet, runsRedis } from '../../../members/plan/databases-of-set.ts';
-import { namesServiceIn, namesSet } from '../../../members/plan/member-addresses.ts';
-import { memberSettingsOf } from '../../../members/plan/member-settings.ts';
-import { isKeptOnPvc, membershipOf } from '../../../members/plan/membership.ts';
-import {
-  asSet,
-  primariesIn,
-  sentinelSettingsOf,
-  watcherOf,
-} from '../../../members/plan/sentinels.ts';
-import { serviceHostsIn, servicesOf } from '../../../members/plan/service-hosts.ts';
-import { inNamespace } from '../../objects/renamed-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
+import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { inNamespace } from '../../backup/objects/renamed-objects.ts';
+import { titleOf } from '../../backup/objects/stored-objects.ts';
+import { SENTINEL } from '../../catalog/plan/peers.ts';
+import { databasesOfSet, runsRedis } from '../../members/plan/databases-of-set.ts';
+import { namesServiceIn, namesSet } from '../../members/plan/member-addresses.ts';
+import { memberSettingsOf } from '../../members/plan/member-settings.ts';
+import { isKeptOnPvc, membershipOf } from '../../members/plan/membership.ts';
+import { asSet, primariesIn, sentinelSettingsOf, watcherOf } from '../../members/plan/sentinels.ts';
+import { serviceHostsIn, servicesOf } from '../../members/plan/service-hosts.ts';
 
 export interface Copying {
   readonly copy: AnySet;

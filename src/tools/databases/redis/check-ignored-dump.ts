@@ -1,20 +1,23 @@
 // With `appendonly yes`, Redis loads only its append-only file. If a backup has just a dump, the
 // server starts empty, and soon overwrites that dump.
-import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { isSet } from '../../../../core/api/ordinal/any-set.ts';
-import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
-import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
-import { asLoss, type Concern } from '../../../../core/base/pure/concern.ts';
-import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { knownObjectsOf } from '../../../catalog/plan/data/known-objects.ts';
-import { mustHaveFiles } from '../../../catalog/plan/data/persistence.ts';
-import { serversIn, serversOfPod, type Server } from '../../../catalog/plan/data/servers.ts';
-import { mountedClaimsOf, podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
-import { REDIS } from '../../../catalog/plan/databases/redis.ts';
-import { readSettingObjects } from '../../../members/setting-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
-import { findStoredFile } from '../in-place/stored-files.ts';
-import type { CheckedRestore, ReplacedWorkload } from './precaution.ts';
+import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { isSet } from '../../../core/api/ordinal/any-set.ts';
+import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
+import { commandOf, quoted } from '../../../core/base/pure/command.ts';
+import { asLoss, type Concern } from '../../../core/base/pure/concern.ts';
+import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
+import { titleOf } from '../../backup/objects/stored-objects.ts';
+import { findStoredFile } from '../../backup/restore/in-place/stored-files.ts';
+import type {
+  CheckedRestore,
+  ReplacedWorkload,
+} from '../../backup/restore/precautions/precaution.ts';
+import { knownObjectsOf } from '../../catalog/plan/data/known-objects.ts';
+import { mustHaveFiles } from '../../catalog/plan/data/persistence.ts';
+import { serversIn, serversOfPod, type Server } from '../../catalog/plan/data/servers.ts';
+import { mountedClaimsOf, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
+import { REDIS } from '../../catalog/plan/databases/redis.ts';
+import { readSettingObjects } from '../../members/setting-objects.ts';
 
 const isLikeRedis = ({ database }: Server) => database.persistence === REDIS.persistence;
 

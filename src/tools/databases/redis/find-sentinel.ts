@@ -1,19 +1,19 @@
 // Looks for a Sentinel that runs in pods of its own, and may promote a member of a set.
-import { podReferences } from '../../core/api/core/pod/pod-references.ts';
-import type { Pod } from '../../core/api/generated/types.ts';
-import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
-import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { configMaps, deployments, secrets, statefulSets } from '../../core/api/resources.ts';
-import type { Client } from '../../core/client/client.ts';
-import { listAll } from '../../core/client/list-all.ts';
-import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
-import { watcherOfPrimary } from './plan/companions.ts';
-import { runsRedis } from './plan/databases-of-set.ts';
-import { memberSettingsOf } from './plan/member-settings.ts';
-import { looksLikeSentinel, watcherOf, type Watcher } from './plan/sentinels.ts';
-import { servicesAmong } from './plan/service-hosts.ts';
+import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
+import { configMaps, deployments, secrets, statefulSets } from '../../../core/api/resources.ts';
+import type { Client } from '../../../core/client/client.ts';
+import { listAll } from '../../../core/client/list-all.ts';
+import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
+import { watcherOfPrimary } from '../../members/plan/companions.ts';
+import { runsRedis } from '../../members/plan/databases-of-set.ts';
+import { memberSettingsOf } from '../../members/plan/member-settings.ts';
+import { looksLikeSentinel, watcherOf, type Watcher } from '../../members/plan/sentinels.ts';
+import { servicesAmong } from '../../members/plan/service-hosts.ts';
 
 interface Surroundings {
   /** The pods, the sets and the other objects in the namespace of the set. */
