@@ -1,5 +1,5 @@
-// An application as people run it: PostgreSQL, Redis, a Deployment with files, and a CronJob. It gets
-// the printed schedule, and its programs are asked for their rows after each way back.
+// An application as people run it: PostgreSQL, Redis, a Deployment with files, and a CronJob. It
+// gets the printed schedule, and its programs are asked for their rows after each way back.
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { STOCK_DATABASES } from '../rows/stock-databases.ts';

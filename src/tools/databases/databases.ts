@@ -1,6 +1,7 @@
 // The databases that have steps of their own. Commands reach them only through this list.
 import type { PodSpec } from '../../core/api/generated/types.ts';
 import { CASSANDRA_STEPS } from './cassandra/cassandra.ts';
+import { GALERA_STEPS } from './galera/galera.ts';
 import { MONGODB_STEPS } from './mongodb/mongodb.ts';
 import { POSTGRESQL_STEPS } from './postgresql/postgresql.ts';
 import { REDIS_STEPS } from './redis/redis.ts';
@@ -8,6 +9,7 @@ import type { DatabaseSteps } from './steps.ts';
 
 const DATABASES: readonly DatabaseSteps[] = [
   CASSANDRA_STEPS,
+  GALERA_STEPS,
   MONGODB_STEPS,
   POSTGRESQL_STEPS,
   REDIS_STEPS,

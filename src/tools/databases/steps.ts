@@ -4,10 +4,14 @@ import type { Pod, PodSpec } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Command } from '../../core/base/pure/command.ts';
+import { type Concern } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import type { Server } from '../catalog/plan/data/servers.ts';
+import { type MembershipFacts } from '../members/plan/membership.ts';
+import { type Watcher } from '../members/plan/sentinels.ts';
+import { type Copying } from './copying.ts';
 import type { RecoveryWait } from './recovery-wait.ts';
 import type { SaveRequest, SaveResult } from './save.ts';
 
@@ -20,6 +24,20 @@ export interface DatabaseSteps {
   };
   /** Before all members stop at once: lets the replicas get the last write of this pod. */
   readonly pauseWrites?: (cluster: OpenCluster, pod: Pod, work: OperationContext) => Promise<void>;
+  /** Looks for a workload with pods of its own that may promote a member of the set. */
+  readonly findWatcher?: (
+    client: Client,
+    set: AnySet,
+    near: Surroundings,
+  ) => Promise<Watcher | undefined>;
+  /** Before a restore in place changes anything. */
+  readonly beforeRestore?: (client: Client, restored: RestoredWorkload) => Promise<Concern[]>;
+  /** A sentence about the original if a new copy of it would join it, for a reason of its own. */
+  readonly tieToOriginal?: (
+    set: AnySet,
+    copying: Copying,
+    facts: MembershipFacts,
+  ) => string | undefined;
   /** Before a copy gets the original's data again. It throws OrdinalError to refuse that. */
   readonly beforeRefresh?: (
     client: Client,
@@ -36,6 +54,28 @@ export interface DatabaseSteps {
   readonly recoveryWaits?: (pod: Pod) => RecoveryWait[];
   readonly records?: RecordRules;
   readonly operated?: OperatedKind;
+}
+
+export interface Surroundings {
+  /** The pods, the sets and the other objects in the namespace of the set. */
+  readonly pods: readonly Pod[];
+  readonly sets: readonly AnySet[];
+  readonly objects: readonly KubernetesObject[];
+}
+
+/** A live workload, and the files that the backup has for its PVCs. */
+export interface RestoredWorkload {
+  readonly object: KubernetesObject;
+  readonly claims: readonly string[];
+  /** Returns the first path that is wanted. Paths are relative to the volume. */
+  readonly findFile: (
+    claim: string,
+    isWanted: (path: string) => boolean,
+  ) => Promise<string | undefined>;
+  /** Returns the start of a small file. */
+  readonly readText: (claim: string, path: string) => Promise<string>;
+  /** The restore undoes or continues another one. `pods` are those of the namespace. */
+  readonly isUndoOrResumed: (pods: readonly Pod[]) => boolean;
 }
 
 export interface RefreshedSet {

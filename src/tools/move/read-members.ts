@@ -6,7 +6,7 @@ import {
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
-import { findSentinel } from '../databases/redis/find-sentinel.ts';
+import { stepsFor } from '../databases/databases.ts';
 import { replicaSetsOf, voterRoleOf } from '../members/plan/companions.ts';
 import { membershipOf } from '../members/plan/membership.ts';
 import { titleOfWatcher, type Watcher } from '../members/plan/sentinels.ts';
@@ -30,7 +30,9 @@ export async function readMembers(
 ): Promise<PreMoveState['members']> {
   const { objects, all, sets } = near;
   const { dependence, namesMember, electionRole, addresses } = membershipOf(set, objects);
-  const watcher = await findSentinel(site.client, set, { pods, sets, objects: all });
+  let watcher: Watcher | undefined;
+  for (const find of stepsFor('findWatcher'))
+    watcher ??= await find(site.client, set, { pods, sets, objects: all });
   const voterRole = voterRoleOf(set, objects);
   const guess =
     watcher && namesMember

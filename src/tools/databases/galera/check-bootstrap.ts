@@ -1,19 +1,13 @@
 // A Galera cluster whose members all stop starts again only from one that is safe to bootstrap. A
 // backup of a running cluster has none.
-import { isControlledBy, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { titleOf, isControlledBy, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, ordinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
 import { quoted, quotedCommand } from '../../../core/base/pure/command.ts';
 import { asWarning, type Concern } from '../../../core/base/pure/concern.ts';
+import { type Client } from '../../../core/client/client.ts';
 import { listPods } from '../../../core/client/list-pods.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { titleOf } from '../../backup/objects/stored-objects.ts';
-import { findUnfinishedRestores } from '../../backup/plan/unfinished-restore.ts';
-import { findStoredFile, readStoredText } from '../../backup/restore/in-place/stored-files.ts';
-import type {
-  CheckedRestore,
-  ReplacedWorkload,
-} from '../../backup/restore/precautions/precaution.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { MYSQL } from '../../catalog/plan/databases/mysql.ts';
 import {
@@ -26,48 +20,37 @@ import {
 import { databasesOfSet } from '../../members/plan/databases-of-set.ts';
 import { memberSettingsOf } from '../../members/plan/member-settings.ts';
 import { readSettingObjects } from '../../members/setting-objects.ts';
+import { type RestoredWorkload } from '../steps.ts';
 
 type MemberState = ReturnType<typeof parseGaleraState> & { readonly pod: string };
 
-export async function stoppedGalera(restore: CheckedRestore): Promise<Concern[]> {
-  const { cluster, backup } = restore;
-  const concerns: Concern[] = [];
-  for (const { object: set, volumes } of restore.replaced) {
-    if (!isSet(set)) continue;
-    if (!databasesOfSet(set).some(({ protocol }) => protocol === MYSQL.protocol)) continue;
-    const { used } = memberSettingsOf(set, await readSettingObjects(cluster.client, set));
-    if (!runsGalera(podWorkloadOf(set), used)) continue;
-    const pods = await listPods(cluster.client, namespaceOf(set));
-    const ready = pods.filter((pod) => isControlledBy(pod, set) && isUp(pod)).map(nameOf);
-    const restored = [...volumes.keys()].map((claim) => podOf(claim, set));
-    // A member that keeps running keeps the cluster, and the others join it.
-    if (ready.some((pod) => !restored.includes(pod))) continue;
-    const states = await statesIn({ set, volumes }, restore);
-    const safe = states.find(({ isSafeToBootstrap }) => isSafeToBootstrap)?.pod;
-    const obstacle = safe && orderObstacle(set, safe);
-    const object = titleOf(set);
-    if (obstacle)
-      concerns.push(
-        asWarning(
-          'galera-order',
-          `only ${safe} can bootstrap the Galera cluster of ${object}${obstacle}`,
-          { object },
-        ),
-      );
-    if (safe) continue;
-    const reason = `the Galera cluster of ${object} will not start by itself: all its members are stopped, and none in the backup is safe to bootstrap`;
-    const warning = asWarning('galera-stopped', reason, {
-      object,
-      remedy: bootstrapStep(set, states),
-    });
-    const isResumed = findUnfinishedRestores({ pods, claims: [] }).some(({ claimNames }) =>
-      claimNames.some((claim) => volumes.has(claim)),
-    );
-    if (ready.length > 0 && !backup.info.previous && !isResumed)
-      concerns.push({ ...warning, severity: 'loss' });
-    concerns.push(warning);
+export async function checkBootstrap(
+  client: Client,
+  restored: RestoredWorkload,
+): Promise<Concern[]> {
+  const { object: set, claims } = restored;
+  if (!isSet(set)) return [];
+  if (!databasesOfSet(set).some(({ protocol }) => protocol === MYSQL.protocol)) return [];
+  const { used } = memberSettingsOf(set, await readSettingObjects(client, set));
+  if (!runsGalera(podWorkloadOf(set), used)) return [];
+  const pods = await listPods(client, namespaceOf(set));
+  const ready = pods.filter((pod) => isControlledBy(pod, set) && isUp(pod)).map(nameOf);
+  const stopped = claims.map((claim) => podOf(claim, set));
+  // A member that keeps running keeps the cluster, and the others join it.
+  if (ready.some((pod) => !stopped.includes(pod))) return [];
+  const states = await statesIn(set, restored);
+  const safe = states.find(({ isSafeToBootstrap }) => isSafeToBootstrap)?.pod;
+  const object = titleOf(set);
+  if (safe) {
+    const obstacle = orderObstacle(set, safe);
+    const message = `only ${safe} can bootstrap the Galera cluster of ${object}${obstacle}`;
+    return obstacle ? [asWarning('galera-order', message, { object })] : [];
   }
-  return concerns;
+  const reason = `the Galera cluster of ${object} will not start by itself: all its members are stopped, and none in the backup is safe to bootstrap`;
+  const remedy = bootstrapStep(set, states);
+  const warning = asWarning('galera-stopped', reason, { object, remedy });
+  const isLoss = ready.length > 0 && !restored.isUndoOrResumed(pods);
+  return isLoss ? [{ ...warning, severity: 'loss' }, warning] : [warning];
 }
 
 /** Undefined for a member that does not run, and for a PVC that is not a member's own. */
@@ -78,17 +61,14 @@ function podOf(claim: string, set: AnySet): string | undefined {
   return ordinal === undefined ? undefined : podNameOf(set, ordinal);
 }
 
-async function statesIn(
-  { set, volumes }: Pick<ReplacedWorkload, 'volumes'> & { readonly set: AnySet },
-  { backup, work }: CheckedRestore,
-): Promise<MemberState[]> {
+async function statesIn(set: AnySet, restored: RestoredWorkload): Promise<MemberState[]> {
   const states: MemberState[] = [];
   const isState = (path: string) => path.split('/').at(-1) === GALERA_STATE_FILE;
-  for (const [claim, volume] of volumes) {
+  for (const claim of restored.claims) {
     const pod = podOf(claim, set);
-    const path = pod && (await findStoredFile({ backup, volume }, isState, work));
+    const path = pod && (await restored.findFile(claim, isState));
     if (!pod || !path) continue;
-    const state = parseGaleraState(await readStoredText({ backup, volume }, path, work));
+    const state = parseGaleraState(await restored.readText(claim, path));
     states.push({ ...state, pod });
     if (state.isSafeToBootstrap) break;
   }

@@ -1,62 +1,58 @@
 // With `appendonly yes`, Redis loads only its append-only file. If a backup has just a dump, the
 // server starts empty, and soon overwrites that dump.
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { titleOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts } from '../../../core/api/ordinal/members.ts';
 import { commandOf, quoted } from '../../../core/base/pure/command.ts';
 import { asLoss, type Concern } from '../../../core/base/pure/concern.ts';
+import { type Client } from '../../../core/client/client.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { titleOf } from '../../backup/objects/stored-objects.ts';
-import { findStoredFile } from '../../backup/restore/in-place/stored-files.ts';
-import type {
-  CheckedRestore,
-  ReplacedWorkload,
-} from '../../backup/restore/precautions/precaution.ts';
 import { knownObjectsOf } from '../../catalog/plan/data/known-objects.ts';
 import { mustHaveFiles } from '../../catalog/plan/data/persistence.ts';
 import { serversIn, serversOfPod, type Server } from '../../catalog/plan/data/servers.ts';
 import { mountedClaimsOf, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { REDIS } from '../../catalog/plan/databases/redis.ts';
 import { readSettingObjects } from '../../members/setting-objects.ts';
+import { type RestoredWorkload } from '../steps.ts';
 
 const isLikeRedis = ({ database }: Server) => database.persistence === REDIS.persistence;
 
-export async function ignoredDumps(restore: CheckedRestore): Promise<Concern[]> {
+export async function checkIgnoredDump(
+  client: Client,
+  restored: RestoredWorkload,
+): Promise<Concern[]> {
+  const { object } = restored;
+  const workload = podWorkloadOf(object);
+  if (!serversOfPod(workload.pod).some(isLikeRedis)) return [];
+  const settings = knownObjectsOf(await readSettingObjects(client, object));
   const concerns: Concern[] = [];
-  for (const replaced of restore.replaced) {
-    const { object } = replaced;
-    const workload = podWorkloadOf(object);
-    if (!serversOfPod(workload.pod).some(isLikeRedis)) continue;
-    const settings = knownObjectsOf(await readSettingObjects(restore.cluster.client, object));
-    for (const server of serversIn(workload, settings).filter(isLikeRedis)) {
-      if (!mustHaveFiles(server)) continue;
-      const claims = await claimsWithOnlyDump(replaced, mountedClaimsOf(server), restore);
-      if (claims.length === 0) continue;
-      const reason = `${server.database.name} in ${titleOf(object)} would start empty: it has appendonly yes, but the backup of PVC ${abbreviatedList(claims)} has a dump and no append-only file`;
-      const pod = workload.members[0] ?? `${object.kind.toLowerCase()}/${nameOf(object)}`;
-      const remedy = stepsFor(server, [pod, '-n', namespaceOf(object)]);
-      const loss = asLoss('ignored-dump', reason, { object: titleOf(object), remedy });
-      concerns.push(loss, { ...loss, severity: 'warning' });
-    }
+  for (const server of serversIn(workload, settings).filter(isLikeRedis)) {
+    if (!mustHaveFiles(server)) continue;
+    const claims = await claimsWithOnlyDump(restored, mountedClaimsOf(server));
+    if (claims.length === 0) continue;
+    const reason = `${server.database.name} in ${titleOf(object)} would start empty: it has appendonly yes, but the backup of PVC ${abbreviatedList(claims)} has a dump and no append-only file`;
+    const pod = workload.members[0] ?? `${object.kind.toLowerCase()}/${nameOf(object)}`;
+    const remedy = stepsFor(server, [pod, '-n', namespaceOf(object)]);
+    const loss = asLoss('ignored-dump', reason, { object: titleOf(object), remedy });
+    concerns.push(loss, { ...loss, severity: 'warning' });
   }
   return concerns;
 }
 
 /** The PVCs of one pod are judged together, because either file may have a PVC of its own. */
 async function claimsWithOnlyDump(
-  { object, volumes }: ReplacedWorkload,
+  { object, claims, findFile }: RestoredWorkload,
   mounted: readonly string[],
-  { backup, work }: CheckedRestore,
 ): Promise<string[]> {
   const memberOf = (claim: string) =>
     isSet(object) ? memberClaimParts(claim, object)?.ordinal : undefined;
   const [withDump, withLog] = [new Set<string>(), new Set<string | undefined>()];
-  for (const [claim, volume] of [...volumes].filter(([name]) => mounted.includes(name))) {
+  for (const claim of claims.filter((name) => mounted.includes(name))) {
     const isLog = (path: string) => {
       if (path.endsWith('.rdb')) withDump.add(claim);
       return /\.(aof|manifest)$/.test(path);
     };
-    if (await findStoredFile({ backup, volume }, isLog, work)) withLog.add(memberOf(claim));
+    if (await findFile(claim, isLog)) withLog.add(memberOf(claim));
   }
   return [...withDump].filter((claim) => !withLog.has(memberOf(claim)));
 }

@@ -1,25 +1,16 @@
 // Decides whether a Sentinel ties a new copy to the original. Sentinels, their primary and its
 // replicas learn of each other, however they are divided into workloads. Pure.
 import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { titleOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { inNamespace } from '../../backup/objects/renamed-objects.ts';
-import { titleOf } from '../../backup/objects/stored-objects.ts';
 import { SENTINEL } from '../../catalog/plan/peers.ts';
 import { databasesOfSet, runsRedis } from '../../members/plan/databases-of-set.ts';
 import { namesServiceIn, namesSet } from '../../members/plan/member-addresses.ts';
 import { memberSettingsOf } from '../../members/plan/member-settings.ts';
 import { isKeptOnPvc, membershipOf } from '../../members/plan/membership.ts';
-import { asSet, primariesIn, sentinelSettingsOf, watcherOf } from '../../members/plan/sentinels.ts';
+import { primariesIn, sentinelSettingsOf, watcherOf } from '../../members/plan/sentinels.ts';
 import { serviceHostsIn, servicesOf } from '../../members/plan/service-hosts.ts';
-
-export interface Copying {
-  readonly copy: AnySet;
-  /** All objects of the backup. */
-  readonly stored: readonly KubernetesObject[];
-  /** Those of them that run in the copy. */
-  readonly copied: readonly KubernetesObject[];
-}
+import { keepsShortNames, type Copying } from '../copying.ts';
 
 const has = (objects: readonly KubernetesObject[], object: KubernetesObject) =>
   objects.some((other) => titleOf(other) === titleOf(object));
@@ -63,20 +54,9 @@ interface Question extends Copying {
 /** A Sentinel that watches only the server in its own pod has no other address. */
 const isLoopback = (host: string) => /^(127\.|localhost$)/.test(host);
 
-/** Under another name, no short name leads to the copy. Over a link, it may lead to either set. */
-export const keepsShortNames = (set: AnySet, copy: AnySet) =>
-  nameOf(set) === nameOf(copy) && namespaceOf(set) !== namespaceOf(copy);
-
-/** The settings in another namespace. One from the downward API changes, a spelled one does not. */
-export function settingsInCopy(workload: KubernetesObject, { copy, stored }: Copying): string {
-  const near = stored.filter((object) => namespaceOf(object) === namespaceOf(workload));
-  const [moved, ...around] = inNamespace([workload, ...near], namespaceOf(copy));
-  return memberSettingsOf(isSet(moved!) ? moved : asSet(moved!), around).used;
-}
-
 function namesOriginal(workload: KubernetesObject, question: Question): boolean {
   const { set, copy, stored, group } = question;
-  const settings = settingsInCopy(workload, question);
+  const settings = question.settingsInCopy(workload);
   if (hasNamespace(settings, question)) return true;
   if (keepsShortNames(set, copy)) return false;
   return (

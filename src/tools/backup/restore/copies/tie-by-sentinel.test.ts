@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { tieBySentinel } from '../../../databases/redis/tie-by-sentinel.ts';
 import { buildApplication } from './members.fixture.ts';
+import { tieToOriginal } from './tie-to-original.ts';
 
 function setOf(name: string, script: string, replicas = 1): AnySet {
   const [set] = buildApplication({ image: 'redis:7', command: ['sh', '-c', script], replicas });
@@ -21,7 +21,7 @@ const [ON_PVC, IN_POD] = ['/data/s.conf', '/tmp/s.conf'];
 function tieOf(set: AnySet, others: KubernetesObject[], to: object, isAlone = false) {
   const stored = [set, ...others];
   const copy = { ...set, metadata: { ...set.metadata, ...to } };
-  return tieBySentinel(set, { copy, stored, copied: isAlone ? [set] : stored });
+  return tieToOriginal({ set } as never, { copy, stored, copied: isAlone ? [set] : stored });
 }
 const [NAMESPACE, NAME] = [{ namespace: 'staging' }, { name: 'copy' }];
 

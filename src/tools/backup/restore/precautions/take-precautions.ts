@@ -15,8 +15,6 @@ import {
 } from '../../../../core/base/pure/concern.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { stoppedGalera } from '../../../databases/galera/check-bootstrap.ts';
-import { ignoredDumps } from '../../../databases/redis/check-ignored-dump.ts';
 import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';
 import { planIsolation } from '../isolated/isolate-copy.ts';
 import { objectsToRestore } from '../isolated/isolated-objects.ts';
@@ -25,6 +23,7 @@ import { isForCopy, selectionOf } from '../plan/decide-restore.ts';
 import { objectsForRefresh } from '../prepare/open-refresh.ts';
 import type { PreparedRestore } from '../prepare/prepare-restore.ts';
 import { storedSubject } from '../request/open-backup.ts';
+import { restoredDatabases } from './check-databases.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
 import { otherImages } from './check-images.ts';
 import { membersOfCopy } from './check-members.ts';
@@ -67,8 +66,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   activeOwners,
   fewerMembers,
   otherImages,
-  ignoredDumps,
-  stoppedGalera,
+  restoredDatabases,
   lostDataSources,
   newerReleasedVolumes,
   databasesOutsideClaims,
