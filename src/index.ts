@@ -136,15 +136,9 @@ export type {
   Wait,
   WaitTarget,
 } from './statefulset/controller/plan/snapshot.ts';
-export type { Forecast } from './tools/explain/forecast.ts';
+export type { Explanation, Forecast } from './tools/explain/published.ts';
 export { forecast, why, type ForecastOptions, type WhyOptions } from './tools/explain/library.ts';
-export type {
-  Explanation,
-  MemberReport,
-  MemberState,
-  Reason,
-  Step,
-} from './tools/explain/written.ts';
+export type { MemberReport, MemberState, Reason, Step } from './tools/explain/written.ts';
 export { systemClock } from './core/base/clock.ts';
 export type { Clock } from './core/base/clock.ts';
 export { silentLogger } from './core/base/logger.ts';

@@ -5,6 +5,7 @@ import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
 import { VERSION } from '../core/base/version.ts';
 import { withLocalInvocation } from '../core/shell/command-writer.ts';
+import { tellDashboard } from '../core/shell/dashboard-channel.ts';
 import { messageText } from '../core/shell/terminal-message.ts';
 import { chosenWriter, rememberChosenCluster } from './chosen-cluster.ts';
 import { addExamples } from './examples-in-help.ts';
@@ -50,6 +51,7 @@ export async function runCommandLine(
     await program.parseAsync(words, { from: 'user' });
   } catch (error) {
     process.stderr.write(errorText(error));
+    tellDashboard({ failure: errorText(error, '').trim() });
     process.exit(1);
   }
 }
@@ -70,10 +72,10 @@ function withCommandFirst(words: readonly string[]): string[] {
 const safe = (text: string) => text.split(/\r?\n/).map(terminalLine).join('\n');
 
 /** The message with its next step and its code, and a line break, for standard error. */
-export function errorText(error: unknown): string {
-  if (isBug(error)) return errorText(asBug(error)) + safe(traceOf(error));
+export function errorText(error: unknown, prefix = 'ordinal: '): string {
+  if (isBug(error)) return errorText(asBug(error), prefix) + safe(traceOf(error));
   const { action, code } = error instanceof OrdinalError ? error : ({} as Partial<OrdinalError>);
-  const cause = safe(`ordinal: ${chosenWriter().message(errorMessage(error))}`);
+  const cause = safe(prefix + chosenWriter().message(errorMessage(error)));
   const remedy = action && safe(chosenWriter().remedy(action).replace(/\.$/, ''));
   return messageText({ cause, remedy, code }) + policyNote(errorMessage(error));
 }

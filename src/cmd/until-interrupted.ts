@@ -1,6 +1,8 @@
 // Ctrl-C, SIGTERM and SIGHUP let a command clean up. A second Ctrl-C or SIGTERM ends it at once.
 import { OrdinalError } from '../core/base/errors.ts';
+import { asNote } from '../core/base/pure/concern.ts';
 import { type Warn } from '../core/base/pure/warning.ts';
+import { tellDashboard } from '../core/shell/dashboard-channel.ts';
 import { printMessage } from '../core/shell/terminal-message.ts';
 import { chosenWriter } from './chosen-cluster.ts';
 
@@ -16,8 +18,12 @@ export function untilInterrupted(): AbortSignal {
 }
 
 /** Prints a warning, and lets the command continue. */
-export const warn: Warn = (message, remedy) =>
-  printMessage(
-    `ordinal: ${chosenWriter().message(message)}`,
-    remedy && chosenWriter().remedy(remedy),
-  );
+export const warn: Warn = (message, remedy, concern = asNote('notice', message, { remedy })) => {
+  const write = chosenWriter();
+  printMessage(`ordinal: ${write.message(message)}`, remedy && write.remedy(remedy));
+  const written = {
+    message: write.message(concern.message),
+    remedy: concern.remedy && write.remedy(concern.remedy),
+  };
+  tellDashboard({ concern: { ...concern, ...written } });
+};

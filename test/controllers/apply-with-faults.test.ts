@@ -82,10 +82,10 @@ test.each([
   'for a %s set whose %s fail with %s %d times, %i checks are unfinished',
   async (...row) => {
     const [state, ending, reason, times, length] = row;
-    const { unchecked } = await reviewApply(failing(ending, reason, times), [MANIFESTS[state]], {
+    const { concerns } = await reviewApply(failing(ending, reason, times), [MANIFESTS[state]], {
       clock,
     });
-    expect(unchecked).toHaveLength(length);
+    expect(concerns.filter(({ rule }) => rule === 'unchecked')).toHaveLength(length);
   },
 );
 

@@ -5,6 +5,7 @@ import { pods } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { startControlPlane } from '../../src/testing.ts';
 import { forecast } from '../../src/tools/explain/forecast.ts';
+import { publishedForecast } from '../../src/tools/explain/published.ts';
 import { applyObject } from '../../src/tools/explain/try-apply.ts';
 import { until } from '../e2e/support/until.ts';
 
@@ -55,7 +56,7 @@ beforeAll(async () => {
 async function warningsOf(...manifests: KubernetesObject[]) {
   const forecasts = await forecast(client, manifests, { clock: systemClock, namespace });
   expect(JSON.stringify(forecasts)).not.toMatch(/hunter2|aHVudGVyMg/);
-  return forecasts.flatMap(({ warnings = [] }) => warnings);
+  return forecasts.flatMap((one) => publishedForecast(one).warnings ?? []);
 }
 
 test('each workload gets one line with its restart, also if it is not among the manifests', async () => {

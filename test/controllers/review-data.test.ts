@@ -11,6 +11,7 @@ import {
   statefulSets,
 } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
+import { concernText, isLoss } from '../../src/core/base/pure/concern.ts';
 import { createClient } from '../../src/core/client/create-client.ts';
 import { scaleObject } from '../../src/core/client/scale-object.ts';
 import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
@@ -21,6 +22,9 @@ import {
   remoteClaimsKeptBy,
 } from '../../src/tools/objects/plan/claim-fates.ts';
 import { reviewData, type DataReview } from '../../src/tools/objects/review-data.ts';
+
+const lossesOf = ({ concerns }: Pick<DataReview, 'concerns'>) =>
+  concerns.filter(isLoss).map(concernText);
 
 let plane: ControlPlane;
 let count = 0;
@@ -78,7 +82,7 @@ async function expectOutcome(
   wanted: { lost: string[]; kept: string[] },
 ) {
   expect({
-    lost: review.risks.map((text) => text.split(' ')[1]),
+    lost: lossesOf(review).map((text) => text.split(' ')[1]),
     kept: review.kept.map(nameOf),
   }).toEqual(wanted);
   await expect
@@ -150,10 +154,12 @@ test('deleting the pod that keeps a deleted PVC is a risk', async () => {
   await api(pods).createSubresource({ namespace, name: 'db-5', subresource: 'binding' }, binding);
   await api(persistentVolumeClaims).delete({ namespace, name: 'data-db-5' });
   const pod = await api(pods).get({ namespace, name: 'db-5' });
-  const { risks } = await reviewData(plane.client, [pod], (known) =>
+  const review = await reviewData(plane.client, [pod], (known) =>
     fatesAfterDeletion([pod], known, { orphans: false }),
   );
-  expect(risks).toEqual([expect.stringMatching(/data-db-5 .* disappears when its pod stops/)]);
+  expect(lossesOf(review)).toEqual([
+    expect.stringMatching(/data-db-5 .* disappears when its pod stops/),
+  ]);
 });
 
 test.each([
@@ -168,7 +174,7 @@ test.each([
       ...plane.client.transport,
       request: () => Promise.reject(statusError(reason, 'no')),
     });
-    expect((await reviewData(failing, [objects[target]], () => [])).risks).toHaveLength(length);
+    expect((await reviewData(failing, [objects[target]], () => [])).concerns).toHaveLength(length);
   },
 );
 
@@ -181,9 +187,9 @@ test.each([
   const client = createClient({ ...plane.client.transport, request });
   const change = { live: set, wanted: withPatch(set, restartPatch('now')) };
   const review = await reviewChange({ client, namespace } as never, change, { clock: systemClock });
-  const count = (texts: readonly string[]) =>
-    texts.filter((text) => /could not finish/.test(text)).length;
-  expect({ risks: count(review.risks), warnings: count(review.warnings) }).toEqual(wanted);
+  const unchecked = review.concerns.filter(({ rule }) => rule === 'unchecked');
+  const risks = unchecked.filter(isLoss).length;
+  expect({ risks, warnings: unchecked.length - risks }).toEqual(wanted);
 });
 
 const DIVISION = {
@@ -212,20 +218,20 @@ test('a deletion in the home names the PVCs in other clusters that it deletes or
       fatesAfterDeletion(targets, known, { orphans }),
     );
   };
-  expect((await review(DELETES)).risks).toEqual([
+  expect(lossesOf(await review(DELETES))).toEqual([
     expect.stringMatching(/^PVC data-wide-5 in shop-\d+ of cluster b is deleted with /),
     expect.stringMatching(/^PVC data-wide-6 /),
     expect.stringMatching(/^any PVC that the set has left .* of cluster c is deleted/),
   ]);
   for (const safe of [await review({}), await review(DELETES, true)])
-    expect([safe.risks, placesOf(safe)]).toEqual([[], ['b/data-wide-5', 'b/data-wide-6']]);
-  expect(await review(DELETES, false, 'c')).toEqual({ risks: [], kept: [] });
+    expect([safe.concerns, placesOf(safe)]).toEqual([[], ['b/data-wide-5', 'b/data-wide-6']]);
+  expect(await review(DELETES, false, 'c')).toEqual({ concerns: [], kept: [] });
 });
 
 test('a scale-down in the home names the PVCs that it keeps in other clusters', async () => {
   const keptWith = async (whenScaled: string) => {
     const change = { object: await dividedSet({ whenScaled }), from: 2, to: 1 };
-    return placesOf({ risks: [], kept: remoteClaimsKeptBy(change) });
+    return placesOf({ concerns: [], kept: remoteClaimsKeptBy(change) });
   };
   expect([await keptWith('Retain'), await keptWith('Delete')]).toEqual([['b/data-wide-6'], []]);
 });

@@ -12,12 +12,18 @@ import {
   statefulSets,
 } from '../../src/core/api/resources.ts';
 import { systemClock as clock } from '../../src/core/base/clock.ts';
+import { concernText, isLoss } from '../../src/core/base/pure/concern.ts';
 import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';
+import { noteText } from '../../src/tools/explain/published.ts';
 import { why } from '../../src/tools/explain/why.ts';
 import { refuseLostDatabases } from '../../src/tools/move/lost-databases.ts';
+import type { DataReview } from '../../src/tools/objects/review-data.ts';
 import { reviewDeletion } from '../../src/tools/objects/review-deletion.ts';
+
+const lossesOf = ({ concerns }: Pick<DataReview, 'concerns'>) =>
+  concerns.filter(isLoss).map(concernText);
 
 let plane: ControlPlane;
 let count = 0;
@@ -97,12 +103,12 @@ async function questions({ cluster, live, members }: Awaited<ReturnType<typeof d
   ];
   if (live.kind === 'OrdinalSet')
     reviews.push(await change({ ...live, spec: { ...live.spec, stopped: true } } as AnySet));
-  return reviews.map(({ risks }) => risks.join('\n'));
+  return reviews.map((review) => lossesOf(review).join('\n'));
 }
 
 const notesOfWhy = async (namespace: string) =>
   (await why(plane.client, { clock, namespace, withOthers: true }))
-    .flatMap(({ notes = [] }) => notes)
+    .flatMap(({ notes = [] }) => notes.map(noteText))
     .join('\n');
 
 test.for([statefulSets, ordinalSets, deployments])(
@@ -120,7 +126,7 @@ test('a ConfigMap that moves the files to the PVC ends all questions and warning
   const { cluster, live, namespace } = application;
   expect(await questions(application)).toEqual(['', '', '', '']);
   const review = await reviewScaling(cluster, [{ object: live, from: 2, to: 3 }], { clock });
-  expect([review.warnings, await notesOfWhy(namespace)]).toEqual([[], '']);
+  expect([review.concerns, await notesOfWhy(namespace)]).toEqual([[], '']);
 });
 
 test('a scale-up stops no pod, and warns of unrelated replicas behind a Service', async () => {
@@ -128,8 +134,8 @@ test('a scale-up stops no pod, and warns of unrelated replicas behind a Service'
   const spec = { selector: { app: 'db' }, ports: [{ port: 5432 }] };
   await create(services, { metadata: { name: 'db', namespace }, spec });
   const review = await reviewScaling(cluster, [{ object: live, from: 2, to: 3 }], { clock });
-  expect(review.risks).toEqual([]);
-  expect(review.warnings.join()).toMatch(/replicas-unrelated.*data-not-on-pvc/);
+  expect(lossesOf(review)).toEqual([]);
+  expect(review.concerns.map(concernText).join()).toMatch(/replicas-unrelated.*data-not-on-pvc/);
 });
 
 test('a move refuses such a database, unless it finds its files on the PVC', async () => {

@@ -14,6 +14,7 @@ import { backup, openCluster, restore } from '../../src/index.ts';
 import { adoptSet } from '../../src/statefulset/controller/adopt/adopt-set.ts';
 import { undo } from '../../src/statefulset/rollout/rollout.ts';
 import { forecast } from '../../src/tools/explain/forecast.ts';
+import { noteText } from '../../src/tools/explain/published.ts';
 import { why } from '../../src/tools/explain/why.ts';
 import { editedSet } from '../scenarios/mistaken-edits.ts';
 import { claimOf, useCluster } from './control-plane.ts';
@@ -75,7 +76,7 @@ test('plan warns about a multi-cluster set whose Role lets it elect a leader thr
     { apiVersion, kind: 'RoleBinding', metadata, roleRef, subjects },
   ];
   const [planned] = await forecast(open().client, manifests, { clock, namespace });
-  expect(planned?.notes?.join()).toContain(
+  expect(planned?.notes?.map(noteText).join()).toContain(
     'elect their leader through the Kubernetes API (Role db)',
   );
 });
@@ -107,7 +108,7 @@ test('for a stored rename, why names each held field, and undo names the remedy'
   await cluster.eventually(isSeen, true);
 
   const [explained] = await why(cluster.client, { clock, namespace });
-  const [scaling, others = ''] = explained?.notes ?? [];
+  const [scaling, others = ''] = explained?.notes?.map(noteText) ?? [];
   expect(scaling).toContain('spec.replicas is stored as 0, but 1 stays in effect');
   expect(others.match(/spec\.[^,]+/g)?.toSorted()).toEqual([
     'spec.minReadySeconds',

@@ -21,6 +21,7 @@ import { applyMergePatch } from '../../src/core/api/meta/patch/merge-patch.ts';
 import { reportedStall } from '../../src/core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../src/core/api/ordinal/any-set.ts';
 import { forecast } from '../../src/tools/explain/forecast.ts';
+import { noteText } from '../../src/tools/explain/published.ts';
 import { why } from '../../src/tools/explain/why.ts';
 import { until } from '../e2e/support/until.ts';
 
@@ -194,7 +195,7 @@ async function tryRow(table: Table, row: Row, namespace: string): Promise<void> 
     // The commands reach the cluster as they do for a user.
     const { client } = openCluster({ kubeconfig: table.plane().kubeconfig });
     const planned = await forecast(client, [manifest], options);
-    const notes = planned.flatMap((one) => one.notes ?? []).join('\n');
+    const notes = planned.flatMap((one) => one.notes?.map(noteText) ?? []).join('\n');
     expect(notes, JSON.stringify(planned)).toMatch(row.planAndWhySay);
     await db.change(row.edit);
     const custom = kind === 'OrdinalSet' ? {} : { custom: { resource: table.resource } };

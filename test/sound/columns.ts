@@ -10,6 +10,7 @@ import { type AnySet, isSet } from '../../src/core/api/ordinal/any-set.ts';
 import { nodes } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { errorMessage } from '../../src/core/base/errors.ts';
+import { concernText, isLoss, type Concern } from '../../src/core/base/pure/concern.ts';
 import type { TransportRequest } from '../../src/core/client/transport.ts';
 import { judgeEmptiness } from '../../src/core/volume-guard/plan/judge-emptiness.ts';
 import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
@@ -85,9 +86,9 @@ const optionsOf = (site: Site) => ({
   interruption: undefined,
 });
 
-function risksOf(review: { risks: readonly string[]; warnings: readonly string[] }, run: Run) {
-  for (const warning of review.warnings) run.command.work.warn(warning);
-  return review.risks;
+function risksOf({ concerns }: { concerns: readonly Concern[] }, run: Run) {
+  for (const concern of concerns) if (!isLoss(concern)) run.command.work.warn(concernText(concern));
+  return concerns.filter(isLoss).map(concernText);
 }
 
 const subjectOf = ({ stage, set, command, isWholeNamespace }: Run) => ({
@@ -174,9 +175,7 @@ const COLUMNS = {
     const edited = structuredClone(run.manifests);
     Object.assign(edited.find(isSet)!.spec!.template.spec!, { terminationGracePeriodSeconds: 21 });
     const review = await reviewApply(run.command.cluster, edited, run.stage.time);
-    const risks = [...review.refused, ...review.losses, ...review.unchecked];
-    const warnings = review.warnings.map(({ message }) => message);
-    return risksOf({ risks: risks.map((risk) => JSON.stringify(risk)), warnings }, run);
+    return [...review.refused.map(({ reason }) => reason), ...risksOf(review, run)];
   },
   async scale(run) {
     const change = { object: run.set, from: run.set.spec?.replicas ?? 1, to: 0 };

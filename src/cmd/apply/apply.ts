@@ -1,10 +1,10 @@
 // `ordinal apply`: checks manifests as `plan` does, and then creates or updates their objects.
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { systemClock } from '../../core/base/clock.ts';
+import { obtainConsent, type ConsentWording } from '../../core/base/consent.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
-import { askDashboard } from '../../core/shell/dashboard-channel.ts';
 import type { ManifestFile } from '../../core/user-files/read-manifests.ts';
 import { applyObjects } from '../../tools/apply/apply-objects.ts';
 import { manifestLineOfProblem } from '../../tools/apply/line-of.ts';
@@ -12,12 +12,13 @@ import { findInOtherNamespaces } from '../../tools/apply/refused-manifests.ts';
 import {
   inOrderOfApply,
   reviewApply,
-  risksOf,
+  textWithObject,
   type ApplyReview,
 } from '../../tools/apply/review.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
 import { contextText } from '../chosen-cluster.ts';
+import { userConfirmation } from '../confirm.ts';
 import { forecastOperatorObjects } from '../explain/foresee.ts';
 import { printStartMessage } from '../first-line.ts';
 import { reachCluster } from '../reach-cluster.ts';
@@ -51,12 +52,9 @@ export async function apply(options: ApplyCommandOptions): Promise<void> {
     foresee: forecastOperatorObjects,
   });
   assertAccepted(review, placeOf);
-  for (const { object, message } of [...review.warnings, ...review.losses, ...review.unchecked]) {
-    warn(terminalLine(`warning: ${object}: ${message.replace(/^warning: /, '')}`));
-  }
-  const losses = risksOf(review);
-  const isConfirmed = losses.length > 0 && (await askDashboard({ losses, doubts: [] }));
-  if (!options.allowDataLoss && !isConfirmed) assertKeepsData(review);
+  for (const concern of review.concerns) warn(terminalLine(`warning: ${textWithObject(concern)}`));
+  const consent = { allowDataLoss: options.allowDataLoss, confirm: userConfirmation() };
+  await obtainConsent(review.concerns, consent, WORDING);
   const change = () =>
     applyObjects(cluster, manifests, {
       placeOf,
@@ -88,27 +86,24 @@ async function assertNamespace(
   throw new OrdinalError('ORD_APPLY_REFUSED', message, { action });
 }
 
-function assertKeepsData({ losses, unchecked }: ApplyReview): void {
-  if (losses.length > 0) {
-    throw new OrdinalError(
-      'ORD_APPLY_DATA_LOSS',
-      'nothing was applied, because data would be lost',
-      {
-        action:
-          '`ordinal plan` with the same files shows how to keep it; to accept the loss, add --allow-data-loss',
-      },
-    );
-  }
-  if (unchecked.length === 0) return;
-  throw new OrdinalError(
-    'ORD_APPLY_DATA_LOSS',
-    'nothing was applied, because it is not known whether data would be lost',
-    {
-      action:
-        'correct the cause above, and run the same command again; to apply without the check, add --allow-data-loss',
-    },
-  );
-}
+const WORDING: ConsentWording = {
+  reasonOf: textWithObject,
+  question: () => 'Continue?',
+  refusal({ rule }) {
+    const [cause, action] =
+      rule === 'unchecked'
+        ? [
+            'it is not known whether data would be lost',
+            'correct the cause above, and run the same command again; to apply without the check, add --allow-data-loss',
+          ]
+        : [
+            'data would be lost',
+            '`ordinal plan` with the same files shows how to keep it; to accept the loss, add --allow-data-loss',
+          ];
+    const message = `nothing was applied, because ${cause}`;
+    return new OrdinalError('ORD_APPLY_DATA_LOSS', message, { action });
+  },
+};
 
 function actionFor(refused: ApplyReview['refused']): string {
   if (refused.some(({ forecast }) => forecast.wayAround?.length))

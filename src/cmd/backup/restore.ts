@@ -5,11 +5,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { countWithNoun } from '../../core/base/pure/text.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
-import {
-  askDashboard,
-  isRunByDashboard,
-  tellDashboard,
-} from '../../core/shell/dashboard-channel.ts';
+import { isRunByDashboard, tellDashboard } from '../../core/shell/dashboard-channel.ts';
 import { abbreviatedList } from '../../core/volume-copy/plan/tar-messages.ts';
 import type { RestoreResult } from '../../tools/backup/restore/creation/restore-result.ts';
 import { type CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
@@ -29,7 +25,7 @@ import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
 import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
 import { announceChange } from '../chosen-cluster.ts';
 import { errorText } from '../command-line.ts';
-import { terminalConfirmation } from '../confirm.ts';
+import { userConfirmation } from '../confirm.ts';
 import { tableText, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
@@ -76,7 +72,7 @@ export async function restoreFrom(
     replaced
       ? `The replaced data is kept. To undo this restore, run:\n  ${replaced.undo.join('\n  ')}\n`
       : '';
-  const confirm = terminalConfirmation(wanted.signal) ?? dashboardConfirmation();
+  const confirm = userConfirmation(wanted.signal);
   const { decision, result } = await decideAndRestore(cluster, {
     ...wanted,
     onReplaced,
@@ -116,9 +112,6 @@ export async function restoreFrom(
   );
   for (const line of result.toApplyAgain) print(`  ${line}\n`);
 }
-
-const dashboardConfirmation = (): RestoreOptions['confirm'] =>
-  isRunByDashboard() ? (_, reasons) => askDashboard(reasons) : undefined;
 
 function printObject(result: RestoreResult, { output }: RestoreCommandOptions): void {
   const { backup, object, existing } = result;
@@ -177,11 +170,9 @@ async function printPlan(
   cluster: OpenCluster,
   options: RestoreOptions & SourceOptions,
 ): Promise<void> {
-  const {
-    backup,
-    decision,
-    objects: planned,
-  } = await previewRestore(cluster, options, dashboardConfirmation());
+  // A dry run asks no terminal. The dashboard collects the questions for its preview.
+  const confirm = isRunByDashboard() ? userConfirmation() : undefined;
+  const { backup, decision, objects: planned } = await previewRestore(cluster, options, confirm);
   const write = commandWriter(options);
   const objects = planned.map((object) => ({ ...object, remark: write.message(object.remark) }));
   if (options.output === 'json') {

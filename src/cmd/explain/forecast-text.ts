@@ -5,9 +5,9 @@ import { humanDuration } from '../../core/api/meta/duration.ts';
 import type { Json } from '../../core/api/meta/object.ts';
 import { columnsOf, type Line, linesText } from '../../core/base/wrap-text.ts';
 import { availabilityText } from '../../tools/explain/explanation-text.ts';
-import type { Forecast } from '../../tools/explain/forecast.ts';
 import type { Rollout } from '../../tools/explain/plan/forecast/forecast-rollout.ts';
 import type { ForecastStep } from '../../tools/explain/plan/forecast/simulated-pods.ts';
+import type { Forecast } from '../../tools/explain/published.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {
   return linesText(forecasts.flatMap(forecastLines), columnsOf(process.stdout));

@@ -10,7 +10,8 @@ import { columnsOf, linesText } from '../../core/base/wrap-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { inSharedPhase } from '../../core/client/shared-lists.ts';
 import { isInvalid, lintForPlan } from '../../tools/apply/lint-for-plan.ts';
-import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
+import { forecast } from '../../tools/explain/forecast.ts';
+import { publishedForecast, type Forecast } from '../../tools/explain/published.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import type { Acceptance } from '../../tools/lint/plan/finding.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
@@ -44,9 +45,10 @@ export async function runPlan(command: Command): Promise<number> {
   if (fromFile) warn(`using the options in ${fromFile.file}`);
   const flags = command.opts<PlanCommandOptions>();
   const { forecasts, leaving, result, namespace } = await planOf(flags, fromFile?.accepted ?? []);
+  const published = forecasts.map(publishedForecast);
   const reusesValues = flags.release !== undefined;
   const report = result && writeFindings(result, { ...flags, namespace, reusesValues });
-  const entries = withFindings([...forecasts, ...leaving], report?.findings ?? []);
+  const entries = withFindings([...published, ...leaving], report?.findings ?? []);
   const hasFindings = report && report.findings.length + report.accepted.length > 0;
   const columns = columnsOf(process.stdout);
   const text = {
@@ -54,7 +56,7 @@ export async function runPlan(command: Command): Promise<number> {
     yaml: () => stringify(entries),
     text: () =>
       [
-        forecastText(forecasts),
+        forecastText(published),
         linesText(leaving.map(removedObjectLine), columns),
         hasFindings ? `\n${lintText(report, {}, columns)}` : '',
       ].join(''),

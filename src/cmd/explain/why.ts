@@ -14,6 +14,7 @@ import { namesResource } from '../../core/client/object-words.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { explanationText } from '../../tools/explain/explanation-text.ts';
 import { EXPLAINED_KINDS } from '../../tools/explain/plan/explain-any.ts';
+import { publishedExplanation } from '../../tools/explain/published.ts';
 import { whyConnection } from '../../tools/explain/why-connection.ts';
 import { why as explain, type WhyOptions } from '../../tools/explain/why.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
@@ -59,6 +60,7 @@ export async function why(words: readonly string[], options: WhyCommandOptions):
   const show = printer(options, {
     read: () =>
       explain(client, wanted).catch((error: unknown) => withOtherKind(error, client, wanted)),
+    data: (explanations) => explanations.map(publishedExplanation),
     text: (explanations) => formatExplanations(explanations, resource, wanted.namespace),
   });
   await show();
@@ -132,13 +134,17 @@ async function whyTo(
 /** Returns a function that prints the answer if it has changed. */
 function printer<T>(
   { output, watch }: WhyCommandOptions,
-  { read, text }: { read: () => Promise<T>; text: (answer: T) => string },
+  {
+    read,
+    text,
+    data = (answer) => answer,
+  }: { read: () => Promise<T>; text: (answer: T) => string; data?: (answer: T) => unknown },
 ): () => Promise<void> {
   const printed = (answer: T) => {
     // With `--watch`, each state is one line of JSON, just as `kubectl get --watch -o json` prints
     // one object for each.
-    if (output === 'json') return `${JSON.stringify(answer, null, watch ? 0 : 2)}\n`;
-    return output === 'yaml' ? `${watch ? '---\n' : ''}${stringify(answer)}` : text(answer);
+    if (output === 'json') return `${JSON.stringify(data(answer), null, watch ? 0 : 2)}\n`;
+    return output === 'yaml' ? `${watch ? '---\n' : ''}${stringify(data(answer))}` : text(answer);
   };
   let last = '';
   return async () => {

@@ -5,6 +5,7 @@ import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { programPath } from '../../cluster/host/program-path.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { systemClock } from '../../core/base/clock.ts';
+import type { Confirm } from '../../core/base/consent.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { withoutRepeats } from '../../core/base/pure/warning.ts';
 import { nameSuffix, systemRandom } from '../../core/base/random.ts';
@@ -34,7 +35,7 @@ import { readLeftovers } from '../../tools/move/release-leftovers.ts';
 import { withRequestTimeout } from '../../tools/move/request-timeout.ts';
 import { readSideView, type MoveCluster } from '../../tools/move/site.ts';
 import { contextText } from '../chosen-cluster.ts';
-import { terminalConfirmation } from '../confirm.ts';
+import { userConfirmation } from '../confirm.ts';
 import { claimUsagesOf, readNodeSummaries } from '../df.ts';
 import { printStartMessage } from '../first-line.ts';
 import { printFitted } from '../print-untrusted.ts';
@@ -173,12 +174,12 @@ const settingsOf = (options: MoveCommandOptions): MoveSettings => ({
 });
 
 /** A move looks at both clusters again after a conflict, but does not repeat its question. */
-function confirmationOnce(signal: AbortSignal) {
-  const ask = terminalConfirmation(signal);
+function confirmationOnce(signal: AbortSignal): Confirm | undefined {
+  const ask = userConfirmation(signal);
   if (!ask) return undefined;
   const answers = new Map<string, boolean>();
-  return async (question: string) => {
-    const answer = answers.get(question) ?? (await ask(question));
+  return async (question, reasons) => {
+    const answer = answers.get(question) ?? (await ask(question, reasons));
     answers.set(question, answer);
     return answer;
   };

@@ -5,7 +5,7 @@ function outlook(rollout: object): string {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const forecasts = [{ object: 'OrdinalSet/db', namespace: 'shop', rollout }];
   const kept = [{ metadata: { name: 'data-db-2', namespace: 'shop' } }];
-  printOutlookOfScaling({ forecasts, kept, risks: [], warnings: [] } as never, {});
+  printOutlookOfScaling({ forecasts, kept, concerns: [] } as never, {});
   const text = write.mock.calls.map(([line]) => line).join('');
   write.mockRestore();
   return text;

@@ -1,16 +1,15 @@
 // The dashboard runs our commands as child processes. Over their IPC channel, it takes the place of
 // the terminal: it answers their questions, and shows their progress.
-
-/** What a command wants confirmed before it changes anything. */
-export interface Question {
-  readonly losses: readonly string[];
-  /** Reasons to hesitate that lose no data. */
-  readonly doubts: readonly string[];
-}
+import type { Reasons } from '../base/consent.ts';
+import type { Concern } from '../base/pure/concern.ts';
 
 export type CommandMessage =
   /** It is answered with a boolean. */
-  | { readonly question: Question }
+  | { readonly question: Reasons }
+  /** The command has printed this note or warning. */
+  | { readonly concern: Concern }
+  /** The error with which the command ends, as it is printed. */
+  | { readonly failure: string }
   /** Empty when the transfer has ended. */
   | { readonly progress: string }
   /** The arguments of the commands that undo a restore. */
@@ -28,7 +27,7 @@ export function tellDashboard(message: CommandMessage): void {
 }
 
 /** True only if the user of the dashboard has confirmed each part of the question. */
-export function askDashboard(question: Question): Promise<boolean> {
+export function askDashboard(question: Reasons): Promise<boolean> {
   if (!isRunByDashboard() || !process.connected) return Promise.resolve(false);
   return new Promise((resolve) => {
     process.once('message', (answer) => resolve(answer === true));

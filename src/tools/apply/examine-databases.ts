@@ -1,8 +1,10 @@
 // Joins the forecasts and the findings of `lint`, after a look at the PVCs of each database that
 // the command would ask about.
+import { isLoss, type Concern } from '../../core/base/pure/concern.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import { isLostDatabase, withExaminedDatabases } from '../explain/forecast-stops.ts';
+import { withExaminedDatabases } from '../explain/forecast-stops.ts';
 import type { Forecast } from '../explain/forecast.ts';
+import { isLostDatabase } from '../stops/plan/stop-losses.ts';
 import {
   asksAboutDatabase,
   lintRemarks,
@@ -29,5 +31,15 @@ export async function examineChangedDatabases(cluster: OpenCluster, change: Revi
     forecasts.push(examined?.forecast ?? given);
     if (linted && examined?.isCleared) linted = withoutDisproved(linted, given);
   }
-  return { forecasts, remarks: linted && lintRemarks(linted, forecasts) };
+  return {
+    forecasts,
+    ofForecasts: forecasts.flatMap(concernsOf),
+    ofLint: linted ? lintRemarks(linted, forecasts) : [],
+  };
 }
+
+const concernsOf = ({ object, losses = [], warnings = [] }: Forecast): Concern[] =>
+  [...losses, ...warnings.filter((warning) => !isLoss(warning))].map((concern) => ({
+    ...concern,
+    object: object.toLowerCase(),
+  }));

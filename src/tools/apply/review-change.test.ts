@@ -14,7 +14,11 @@ it('a scale-down whose check has failed needs a confirmation, and a scale-up get
       clock: systemClock,
       writeStep,
     });
-  const unchecked = [expect.stringContaining('no answer today')];
-  expect(await scaleTo(1)).toMatchObject({ risks: unchecked, warnings: [] });
-  expect(await scaleTo(5)).toMatchObject({ risks: [], warnings: unchecked });
+  const unchecked = (severity: string) => ({
+    concerns: [
+      { rule: 'unchecked', severity, message: expect.stringContaining('no answer today') },
+    ],
+  });
+  expect(await scaleTo(1)).toMatchObject(unchecked('loss'));
+  expect(await scaleTo(5)).toMatchObject(unchecked('warning'));
 });

@@ -5,6 +5,7 @@ import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.t
 import { isForbidden } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { discardingHomeOf } from '../../core/api/ordinal/fence-marks.ts';
+import { isLoss, type Concern } from '../../core/base/pure/concern.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { withRepeatedReads } from '../../core/client/repeated-reads.ts';
 import { setKindOf } from '../explain/forecast-set-change.ts';
@@ -16,16 +17,18 @@ import {
   remoteClaimsKeptBy,
   type ScaleChange,
 } from '../objects/plan/claim-fates.ts';
-import { mayHoldData, reviewData, uncheckedText, type DataReview } from '../objects/review-data.ts';
+import {
+  mayHoldData,
+  reviewData,
+  unfinishedCheck,
+  type DataReview,
+} from '../objects/review-data.ts';
 import { argumentError } from '../objects/select-objects.ts';
-import { DATA_NOT_ON_PVC_TAG } from '../stops/plan/stop-losses.ts';
+import { isLostDatabase } from '../stops/plan/stop-losses.ts';
 import { examineChangedDatabases } from './examine-databases.ts';
-import { otherWarningsOf } from './review.ts';
 
 export interface ChangeReview extends DataReview {
   readonly forecasts: readonly Forecast[];
-  /** What the user should know, but need not confirm. */
-  readonly warnings: readonly string[];
 }
 
 export interface ObjectChange {
@@ -42,15 +45,17 @@ export async function reviewChange(
   change: ObjectChange,
   options: ChangeOptions,
 ): Promise<ChangeReview> {
-  const { forecasts, losses, ofLint, warnings, failure } = await examine(cluster, change, options);
-  const unchecked = failure === undefined ? [] : [uncheckedText(failure)];
-  const isMinor = isForbidden(failure);
-  return {
-    forecasts,
-    risks: [...losses, ...ofLint, ...(isMinor ? [] : unchecked)],
-    warnings: [...warnings, ...(isMinor && mayHoldData(change.live) ? unchecked : [])],
-    kept: [],
-  };
+  const { forecasts, ofForecasts, ofLint, failure } = await examine(cluster, change, options);
+  const unchecked = uncheckedOf(failure, change.live);
+  const rest = isForbidden(failure) ? unchecked.map(onlyWarning) : unchecked;
+  return { forecasts, concerns: [...ofForecasts, ...ofLint, ...rest], kept: [] };
+}
+
+const onlyWarning = (concern: Concern): Concern => ({ ...concern, severity: 'warning' });
+
+function uncheckedOf(failure: unknown, object: KubernetesObject): Concern[] {
+  const matters = failure !== undefined && (!isForbidden(failure) || mayHoldData(object));
+  return matters ? [unfinishedCheck(failure)] : [];
 }
 
 /**
@@ -69,8 +74,7 @@ export async function reviewScaling(
   }
   return {
     forecasts: reviews.flatMap(({ forecasts }) => forecasts),
-    risks: reviews.flatMap(({ risks }) => risks),
-    warnings: reviews.flatMap(({ warnings }) => warnings),
+    concerns: reviews.flatMap(({ concerns }) => concerns),
     kept: reviews.flatMap(({ kept }) => kept),
   };
 }
@@ -85,18 +89,20 @@ type ScalingReview = (
 const reviewScaledSet: ScalingReview = async (cluster, change, options) => {
   const { object, from, to } = change;
   assertNoCopy(object);
-  const { forecasts, losses, ofLint, warnings, failure } = await examine(
+  const { forecasts, ofForecasts, ofLint, failure } = await examine(
     cluster,
     scaled(change),
     options,
   );
-  const matters = failure !== undefined && (!isForbidden(failure) || mayHoldData(object));
-  const unchecked = matters ? [uncheckedText(failure)] : [];
+  const unchecked = uncheckedOf(failure, object);
   const named = (name: string) => ({ metadata: { name, namespace: namespaceOf(object) } });
   return {
     forecasts,
-    risks: [...losses, ...(to < from ? unchecked : [])],
-    warnings: [...warnings, ...ofLint, ...(to < from ? [] : unchecked)],
+    concerns: [
+      ...ofForecasts,
+      ...ofLint.map(onlyWarning),
+      ...(to < from ? unchecked : unchecked.map(onlyWarning)),
+    ],
     kept: [
       ...forecasts.flatMap(({ keptClaims = [] }) => keptClaims.map(named)),
       ...remoteClaimsKeptBy(change),
@@ -119,11 +125,15 @@ const reviewScaledOther: ScalingReview = async (cluster, change, options) => {
   const review = await reviewData(cluster.client, targets, (known) =>
     fatesAfterScaling(change, known),
   );
-  const linted = isBuiltIn(object) ? await examine(cluster, scaled(change), options) : undefined;
+  if (!isBuiltIn(object)) return { ...review, forecasts: [] };
+  const { ofForecasts, ofLint } = await examine(cluster, scaled(change), options);
   // `review` already has the losses of PVCs.
-  const databases = linted?.losses.filter((loss) => loss.endsWith(DATA_NOT_ON_PVC_TAG)) ?? [];
-  const risks = [...review.risks, ...databases];
-  return { ...review, risks, forecasts: [], warnings: linted?.warnings ?? [] };
+  const concerns = [
+    ...review.concerns,
+    ...ofForecasts.filter((concern) => !isLoss(concern) || isLostDatabase(concern)),
+    ...ofLint.filter((concern) => !isLoss(concern)),
+  ];
+  return { ...review, concerns, forecasts: [] };
 };
 
 function scaled({ object, to }: ScaleChange): ObjectChange {
@@ -140,20 +150,9 @@ async function examine(given: OpenCluster, change: ObjectChange, options: Change
   const linted = foreseen?.refusal
     ? undefined
     : await lintLiveChange(client, change).catch(onFailure);
-  const { forecasts, remarks } = await examineChangedDatabases(given, {
+  const examined = await examineChangedDatabases(given, {
     forecasts: foreseen ? [foreseen] : [],
     linted,
   });
-  const [forecast] = forecasts;
-  const { losses = [] } = forecast ?? {};
-  const messagesOf = (all: readonly { message: string }[] = []) =>
-    all.map(({ message }) => message);
-  const plain = (text: string) => text.replace(/^warning: /, '');
-  return {
-    forecasts,
-    losses: losses.map(plain),
-    ofLint: messagesOf(remarks?.losses),
-    warnings: [...otherWarningsOf(forecast ?? {}).map(plain), ...messagesOf(remarks?.warnings)],
-    failure: failures.find((failure) => !isForbidden(failure)) ?? failures[0],
-  };
+  return { ...examined, failure: failures.find((failure) => !isForbidden(failure)) ?? failures[0] };
 }

@@ -1,7 +1,9 @@
 // Formats explanations for a terminal: one line for a healthy member, and a few for a waiting one.
 import { humanDuration } from '../../core/api/meta/duration.ts';
+import { markedText } from '../../core/base/pure/concern.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import { type Line, linesText } from '../../core/base/wrap-text.ts';
+import { isConcern, type Note } from './plan/reason.ts';
 import type { Explanation, MemberReport, Reason, Step } from './written.ts';
 
 /** Unreadable resources are listed once for all explanations. */
@@ -26,9 +28,7 @@ function explanationLines(explanation: Explanation, nowMs: number): Line[] {
   const place = namespace === '' ? '' : ` in ${namespace}`;
   const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);
   // The changes of a stopped set may be waiting for its start.
-  const mayRefuse =
-    object.startsWith('Service/') &&
-    explanation.notes?.some((note) => note.startsWith('warning: '));
+  const mayRefuse = object.startsWith('Service/') && explanation.notes?.some(isConcern);
   const end = isQuiet && summary !== 'stopped' && !mayRefuse ? '; nothing is pending' : '';
   const lines: Line[] = [`${object.toLowerCase()}${place}: ${summary}${end}`];
   lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
@@ -49,7 +49,7 @@ function explanationLines(explanation: Explanation, nowMs: number): Line[] {
   return lines;
 }
 
-export const noteLine = (note: string) => (note.startsWith('warning: ') ? note : `note: ${note}`);
+export const noteLine = (note: Note) => (isConcern(note) ? markedText(note) : `note: ${note}`);
 
 /** Members may share a step that recreates their set. Repeating it would delete the new PVCs. */
 function unlessPrinted(step: Step, printed: Set<string>): Step {

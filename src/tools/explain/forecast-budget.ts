@@ -7,13 +7,14 @@ import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { budgetSelectsLabels } from '../../core/workload/plan/budgets.ts';
+import { withText, type Note } from './plan/reason.ts';
 import { notesOnBudgets, notesOnOverlap } from './plan/sets/explain-budgets.ts';
 
 /** Resources that are forbidden or not served produce no note. */
 export async function notesOnNewBudget(
   client: Client,
   wanted: PodDisruptionBudget,
-): Promise<string[]> {
+): Promise<Note[]> {
   const place = { namespace: namespaceOf(wanted) };
   const [stored, podList, sets] = await Promise.all([
     listAll(client.resource(podDisruptionBudgets), place).catch(ignoring(isNotFoundOrForbidden)),
@@ -30,7 +31,7 @@ export async function notesOnNewBudget(
     const members = all.filter((pod) => controllerOf(pod)?.uid === uidOf(set));
     if (!members.some((pod) => selected.includes(pod))) return [];
     const notes = notesOnBudgets({ set, pods: members, budgets });
-    return notes.map((note) => `${note} (OrdinalSet ${nameOf(set)})`);
+    return notes.map((note) => withText(note, (text) => `${text} (OrdinalSet ${nameOf(set)})`));
   });
   const others = selected.filter((pod) => controllerOf(pod)?.kind !== ordinalSets.kind);
   return [...ofSets, ...notesOnOverlap(others, budgets)];

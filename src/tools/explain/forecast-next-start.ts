@@ -1,6 +1,7 @@
 // Warns of workloads whose pods lack a Secret, a ConfigMap or a key for their next start, also if
 // the manifests restart none of them.
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
+import { asWarning } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import { workloadOf } from '../catalog/plan/data/workload.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
@@ -39,7 +40,7 @@ export async function withNextStartWarnings<T extends ObjectForecast>(
     );
     if (texts.length === 0) return forecast;
     const { notes = [], warnings = [] } = forecast;
-    const marked = texts.map((text) => `warning: ${text}`);
-    return { ...forecast, notes: [...notes, ...marked], warnings: [...warnings, ...texts] };
+    const concerns = texts.map((text) => asWarning('next-start', text));
+    return { ...forecast, notes: [...notes, ...concerns], warnings: [...warnings, ...concerns] };
   });
 }

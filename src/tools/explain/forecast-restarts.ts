@@ -14,6 +14,7 @@ import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { pods } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
+import { asWarning } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { objectArguments } from './plan/command.ts';
@@ -97,8 +98,8 @@ export async function withRestartWarnings<T extends ObjectForecast>(
     const texts = added.get(forecast)?.map((text) => writeText(text, context.write));
     if (!texts) return forecast;
     const { notes = [], warnings = [] } = forecast;
-    const marked = texts.map((text) => `warning: ${text}`);
-    return { ...forecast, notes: [...notes, ...marked], warnings: [...warnings, ...texts] };
+    const concerns = texts.map((text) => asWarning('stale-config', text));
+    return { ...forecast, notes: [...notes, ...concerns], warnings: [...warnings, ...concerns] };
   });
 }
 

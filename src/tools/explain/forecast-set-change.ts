@@ -13,6 +13,7 @@ import { reportedStall, type Stall } from '../../core/api/ordinal/accepted-spec.
 import { isDividedSet, isStoppedOrStarting, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { setWithRunningSpec } from '../../core/api/ordinal/running-spec.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
+import { asWarning } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import { refusalOf } from '../../statefulset/controller/acceptance/accept-spec.ts';
 import { emptiedVolumeFault } from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
@@ -29,6 +30,7 @@ import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
 import { objectsNeededBy } from './plan/forecast/missing-config.ts';
 import type { SetChange } from './plan/forecast/stored-change.ts';
 import { notesOnDividedSet, notesOnElection, warningsOnCopy } from './plan/kinds/divided-notes.ts';
+import type { Note } from './plan/reason.ts';
 import { readRoles } from './read-facts.ts';
 import { readNeededObjects } from './read-needed-objects.ts';
 import { writeForecast, type WriteStep } from './written.ts';
@@ -143,7 +145,7 @@ export function notesOnSameNamedSet(
   set: AnySet,
   pods: readonly Pod[],
   write: WriteStep,
-): string[] | undefined {
+): Note[] | undefined {
   const kind = set.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet';
   const isOfNamesake = (pod: Pod) =>
     controllerOf(pod)?.kind === kind && controllerOf(pod)?.name === nameOf(set);
@@ -151,7 +153,10 @@ export function notesOnSameNamedSet(
   const args = ['adopt', ...objectArguments({ ...set, kind })];
   const [command] = write({ how: '', commands: [{ program: 'ordinal', args }] }).commands;
   return [
-    `warning: Helm and tools that prune would delete the running ${kind}; check the kind in the manifest`,
+    asWarning(
+      'other-kind',
+      `Helm and tools that prune would delete the running ${kind}; check the kind in the manifest`,
+    ),
     `the new set will start no pods, because the ${kind} ${nameOf(set)} owns the pods with these names`,
     `to convert that set without a restart, run \`${command}\` before you apply this`,
   ];

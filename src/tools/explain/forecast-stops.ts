@@ -5,14 +5,16 @@ import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { daemonSets } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, replicaSets, statefulSets } from '../../core/api/resources.ts';
+import { isLoss } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { confirmFindings } from '../stops/confirm-findings.ts';
 import { stateOf } from '../stops/plan/finding-states.ts';
-import { DATA_NOT_ON_PVC_TAG, stopLossesOf } from '../stops/plan/stop-losses.ts';
+import { isLostDatabase, stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
 import { readDatabasePods } from '../stops/review-stops.ts';
 import type { SetChangeForecast } from './forecast-set-change.ts';
+import { isConcern, type Note } from './plan/reason.ts';
 
 interface Change {
   readonly live: KubernetesObject | undefined;
@@ -30,7 +32,7 @@ export async function withLostDatabases<T extends Effects>(
   const { stoppedPods, notes = [], losses = [], warnings = [] } = effects;
   if (!live || !(stoppedPods ? stoppedPods.length > 0 : changes.some(mayStopPods))) return effects;
   const stopped = await readStoppedPods(client, live, stoppedPods);
-  const lost = stopLossesOf(await readDataOutside(client, stopped), 'edit').losses.map(asWarning);
+  const lost = stopLossesOf(await readDataOutside(client, stopped), 'edit').filter(isLoss);
   if (lost.length === 0) return effects;
   return {
     ...effects,
@@ -47,8 +49,6 @@ const WORKLOADS: readonly ResourceDefinition[] = [
   daemonSets,
   replicaSets,
 ];
-
-export const isLostDatabase = (text: string) => text.endsWith(DATA_NOT_ON_PVC_TAG);
 
 /**
  * Looks at the PVCs of the pods that a forecast stops, and corrects what it says about their
@@ -70,11 +70,10 @@ export async function withExaminedDatabases<
   );
   if (found.length === 0) return { forecast, isCleared: false };
   const examined = await confirmFindings(cluster, found);
-  const lost = stopLossesOf(examined, 'edit').losses.map(asWarning);
-  const corrected = (texts: readonly string[] = []) =>
-    texts.some(isLostDatabase)
-      ? [...texts.filter((text) => !isLostDatabase(text)), ...lost]
-      : texts;
+  const lost = stopLossesOf(examined, 'edit').filter(isLoss);
+  const isOutdated = (note: Note) => isConcern(note) && isLostDatabase(note);
+  const corrected = <N extends Note>(notes: readonly N[] = []) =>
+    notes.some(isOutdated) ? [...notes.filter((note) => !isOutdated(note)), ...lost] : notes;
   return {
     forecast: {
       ...forecast,
@@ -85,8 +84,6 @@ export async function withExaminedDatabases<
     isCleared: examined.every((finding) => stateOf(finding) === 'overruled'),
   };
 }
-
-const asWarning = (text: string) => `warning: ${text}`;
 
 async function readStoppedPods(client: Client, live: KubernetesObject, names?: readonly string[]) {
   const pods = await readDatabasePods(client, live);

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { buildSet } from '../../statefulset/controller/plan/testing/set-builder.ts';
 import { notesOnSameNamedSet } from './forecast-set-change.ts';
 import { memberOf, withObservedStatus } from './plan/facts.fixture.ts';
+import { noteText } from './published.ts';
 import { writeStep } from './written.ts';
 
 it('a manifest that still has the kind StatefulSet gets a warning first', () => {
@@ -12,6 +13,8 @@ it('a manifest that still has the kind StatefulSet gets a warning first', () => 
     const pods = [{ ...pod, metadata: { ...pod.metadata, ownerReferences: [owner] } }];
     return notesOnSameNamedSet(set, pods, writeStep);
   };
-  expect(notesWith('OrdinalSet')?.[0]).toMatch(/^warning: Helm .* delete the running OrdinalSet/);
+  expect(notesWith('OrdinalSet')?.map(noteText)[0]).toMatch(
+    /^warning: Helm .* delete the running OrdinalSet/,
+  );
   expect(notesWith('ReplicaSet')).toBeUndefined();
 });

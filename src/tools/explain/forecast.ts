@@ -9,6 +9,7 @@ import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import { mapInLanes } from '../../core/base/all-or-first-error.ts';
 import type { Clock } from '../../core/base/clock.ts';
+import type { Concern } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { withSharedLists } from '../../core/client/shared-lists.ts';
@@ -341,7 +342,7 @@ async function notesOnClaims(
   client: Client,
   live: KubernetesObject,
   changes: readonly FieldChange[],
-): Promise<string[]> {
+): Promise<Concern[]> {
   const stopsPods = ({ field, to }: FieldChange) =>
     field.startsWith('spec.template') || (field === 'spec.replicas' && to === 0);
   const volumes = (live as Deployment).spec?.template?.spec?.volumes;

@@ -5,8 +5,14 @@ import type { Command } from '../../core/base/pure/command.ts';
 import type { Client } from '../../core/client/client.ts';
 import * as forecasts from './forecast.ts';
 import type * as planned from './plan/reason.ts';
+import {
+  publishedExplanation,
+  publishedForecast,
+  type Explanation,
+  type Forecast,
+} from './published.ts';
 import * as explanations from './why.ts';
-import { writeStep, type Explanation, type Step, type WriteStep } from './written.ts';
+import { writeStep, type Step, type WriteStep } from './written.ts';
 
 interface ClusterCommand extends Command {
   readonly program: 'kubectl' | 'ordinal';
@@ -33,15 +39,20 @@ const writerOf =
     own && !step.isPlainText && isWithoutHelm(step) ? own(step) : writeStep(step);
 
 /** Explains with the permissions of `client`. Throws StatusError, mostly for a missing object. */
-export function why(client: Client, options: WhyOptions): Promise<Explanation[]> {
-  return explanations.why(client, { ...options, writeStep: writerOf(options) });
+export async function why(client: Client, options: WhyOptions): Promise<Explanation[]> {
+  const all = await explanations.why(client, { ...options, writeStep: writerOf(options) });
+  return all.map(publishedExplanation);
 }
 
 /** Returns forecasts in manifest order. Throws StatusError if an object cannot be read. */
-export function forecast(
+export async function forecast(
   client: Client,
   manifests: readonly KubernetesObject[],
   options: ForecastOptions,
-): Promise<forecasts.Forecast[]> {
-  return forecasts.forecast(client, manifests, { ...options, writeStep: writerOf(options) });
+): Promise<Forecast[]> {
+  const all = await forecasts.forecast(client, manifests, {
+    ...options,
+    writeStep: writerOf(options),
+  });
+  return all.map(publishedForecast);
 }

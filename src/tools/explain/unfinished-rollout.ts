@@ -8,10 +8,11 @@ import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { NO_LEADER, OTHER_BUDGET_CONDITION } from '../../core/api/ordinal/condition-names.ts';
 import { desiredOrdinals, isClaimOfSet } from '../../core/api/ordinal/members.ts';
 import type { Clock } from '../../core/base/clock.ts';
+import { asWarning } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import { readMissingClaimWarnings } from '../../core/workload/stopped-claims.ts';
 import { whyCommand } from './plan/command.ts';
-import { needsUser } from './plan/reason.ts';
+import { needsUser, type Note } from './plan/reason.ts';
 import { why } from './why.ts';
 import type { WriteStep } from './written.ts';
 
@@ -23,23 +24,23 @@ interface Context {
 }
 
 export async function notesOnUnchangedSet(set: AnySet, context: Context) {
-  const warnings = await readMissingClaimWarnings(context.client, [set]);
-  const notes = [
-    ...(await notesOnRollout(set, context)),
-    ...warnings.map((warning) => `warning: ${warning}`),
-  ];
+  const missing = await readMissingClaimWarnings(context.client, [set]);
+  const warnings = missing.map((text) => asWarning('missing-claim', text));
+  const notes = [...(await notesOnRollout(set, context)), ...warnings];
   return { ...(notes.length > 0 && { notes }), ...(warnings.length > 0 && { warnings }) };
 }
 
 /** Empty if the rollout is complete, is making progress, or is held as the spec asks. */
-async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> {
+async function notesOnRollout(set: AnySet, context: Context): Promise<Note[]> {
   const problem = failureOf(set) ?? (await obstacleOf(set, context));
   const budget = findCondition(set.status?.conditions, OTHER_BUDGET_CONDITION);
   const risks = [
     budget?.reason !== 'ProtectsQuorum' && budget,
     findCondition(set.status?.conditions, NO_LEADER),
   ];
-  const warnings = risks.flatMap((risk) => (risk ? `warning: ${risk.message}` : []));
+  const warnings = risks.flatMap((risk) =>
+    risk ? asWarning('rollout-risk', risk.message ?? '') : [],
+  );
   if (problem === undefined) return warnings;
   const [command] = context.write({ how: '', commands: [whyCommand(set)] }).commands;
   const bringsClaim = context.manifests.some(

@@ -1,5 +1,6 @@
-// The public form of explanations, in which commands are shell text.
+// The written form of explanations, in which commands are shell text.
 import { commandLine } from '../../core/base/pure/command.ts';
+import type { Concern } from '../../core/base/pure/concern.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import type { Command } from './plan/command.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
@@ -35,10 +36,19 @@ export const writeText = (how: string, write: WriteStep): string =>
 
 type Notes = Partial<Pick<SetForecast, 'notes' | 'losses' | 'warnings'>>;
 
+const writeConcern = (concern: Concern, write: WriteStep): Concern => ({
+  ...concern,
+  message: writeText(concern.message, write),
+  remedy: concern.remedy && writeText(concern.remedy, write),
+});
+
+const writeNote = (note: planned.Note, write: WriteStep) =>
+  typeof note === 'string' ? writeText(note, write) : writeConcern(note, write);
+
 export const writeNotes = ({ notes, losses, warnings }: Notes, write: WriteStep): Notes => ({
-  ...(notes && { notes: notes.map((note) => writeText(note, write)) }),
-  ...(losses && { losses: losses.map((loss) => writeText(loss, write)) }),
-  ...(warnings && { warnings: warnings.map((warning) => writeText(warning, write)) }),
+  ...(notes && { notes: notes.map((note) => writeNote(note, write)) }),
+  ...(losses && { losses: losses.map((loss) => writeConcern(loss, write)) }),
+  ...(warnings && { warnings: warnings.map((warning) => writeConcern(warning, write)) }),
 });
 
 export function writeExplanation(
@@ -48,7 +58,7 @@ export function writeExplanation(
   return {
     ...rest,
     summary: writeText(rest.summary, write),
-    ...(notes && { notes: notes.map((note) => writeText(note, write)) }),
+    ...(notes && { notes: notes.map((note) => writeNote(note, write)) }),
     waits: writeReasons(waits, write),
     members: members.map((member) => ({ ...member, waits: writeReasons(member.waits, write) })),
   };

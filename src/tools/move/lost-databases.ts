@@ -7,6 +7,7 @@ import { actionsOn, type PodWithDataOutside } from '../stops/plan/finding-states
 import { hasFilesToLose, lossOnStop } from '../stops/plan/lost-data.ts';
 import { stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
+import { warningsAmong } from './plan/concerns.ts';
 import type { SideView } from './plan/view.ts';
 import type { PodOperations } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
@@ -38,5 +39,5 @@ export async function refuseLostDatabases(
   }
   const [stray] = (await operations.findStrayDatabases?.(site, members)) ?? [];
   if (stray) throw new OrdinalError('ORD_MOVE_REFUSED', stray.message, { action: stray.action });
-  return stopLossesOf(examined, 'move').warnings;
+  return warningsAmong(stopLossesOf(examined, 'move'));
 }

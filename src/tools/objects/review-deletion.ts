@@ -7,11 +7,7 @@ import { stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
 import { examineStops, readDatabasePods } from '../stops/review-stops.ts';
 import { fatesAfterDeletion } from './plan/claim-fates.ts';
-import { reviewData, uncheckedText, type DataReview } from './review-data.ts';
-
-export interface DeletionReview extends DataReview {
-  readonly warnings: readonly string[];
-}
+import { reviewData, distinct, unfinishedCheck, type DataReview } from './review-data.ts';
 
 /**
  * A pod is meant to return with its data, so its loss needs a confirmation. Whoever deletes a whole
@@ -21,25 +17,20 @@ export async function reviewDeletion(
   cluster: OpenCluster,
   targets: readonly KubernetesObject[],
   { orphans }: { orphans: boolean },
-): Promise<DeletionReview> {
+): Promise<DataReview> {
   const { client } = cluster;
   const review = await reviewData(client, targets, (known) =>
     fatesAfterDeletion(targets, known, { orphans }),
   );
   const pods = targets.filter((object): object is Pod => groupKindOf(object) === '/Pod');
   try {
-    const ofPods = stopLossesOf(await examineStops(cluster, pods));
-    const warnings = [...ofPods.warnings];
+    const concerns = [...review.concerns, ...stopLossesOf(await examineStops(cluster, pods))];
     for (const workload of orphans ? [] : targets) {
       const found = await readDataOutside(client, await readDatabasePods(client, workload));
-      warnings.push(...stopLossesOf(found, 'delete').warnings);
+      concerns.push(...stopLossesOf(found, 'delete'));
     }
-    return { ...review, risks: [...review.risks, ...ofPods.losses], warnings };
+    return { ...review, concerns };
   } catch (error) {
-    return {
-      ...review,
-      risks: [...new Set([...review.risks, uncheckedText(error)])],
-      warnings: [],
-    };
+    return { ...review, concerns: distinct([...review.concerns, unfinishedCheck(error)]) };
   }
 }

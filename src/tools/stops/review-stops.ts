@@ -4,6 +4,7 @@ import { formatSelector } from '../../core/api/meta/labels.ts';
 import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';
 import { pods } from '../../core/api/resources.ts';
+import { isLoss } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
@@ -23,7 +24,7 @@ export async function examineStops(
   work?: Partial<OperationContext>,
 ): Promise<PodWithDataOutside[]> {
   const found = await readDataOutside(cluster.client, stopped);
-  const wouldAsk = stopLossesOf(found).losses.length > 0;
+  const wouldAsk = stopLossesOf(found).some(isLoss);
   return wouldAsk ? await confirmFindings(cluster, found, work) : found;
 }
 

@@ -4,12 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { skipWithout } from '../../../src/cluster/node/runtime/needs-tools.fixture.ts';
 import { skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
 import { LAST_APPLIED } from '../../../src/core/api/meta/patch/last-applied.ts';
 import { configMaps, deployments, statefulSets } from '../../../src/core/api/resources.ts';
 import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
 import { kubectlPath, noKubectl, runCommand } from '../support/kubectl.ts';
-import { ordinal } from '../support/server.ts';
+import { ordinal, ordinalWords } from '../support/server.ts';
+import { inTerminal } from '../support/terminal.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-apply-'));
 const env = { KUBECONFIG: join(folder, 'kubeconfig') };
@@ -176,39 +178,65 @@ test('a set whose name the other kind has is refused, and the advised kind is ap
   expect((await apply(withType(apiVersion, kind))).stdout).toBe('ordinalset/twin unchanged\n');
 });
 
-test('a scale-down that deletes PVCs needs --allow-data-loss', async () => {
+/** Applies a set of three members whose scale-down deletes PVCs. */
+async function setThatDeletes(name: string) {
   const set = (replicas: number) =>
     workload(
       'StatefulSet',
-      'db',
+      name,
       `replicas: ${replicas}
   persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}
   volumeClaimTemplates:
     - {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`,
     );
   const replicas = async () =>
-    (await plane.client.resource(statefulSets).get(named('db'))).spec?.replicas;
+    (await plane.client.resource(statefulSets).get(named(name))).spec?.replicas;
   // No controller runs here, so the members are applied too.
   const member = (ordinal: number) => `---
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: {name: data-db-${ordinal}}
-spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, volumeName: v${ordinal}}
+metadata: {name: data-${name}-${ordinal}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, volumeName: ${name}${ordinal}}
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: db-${ordinal}, labels: {app: db}}
+metadata: {name: ${name}-${ordinal}, labels: {app: ${name}}}
 spec:
   containers: [{name: c, image: none}]
-  volumes: [{name: data, persistentVolumeClaim: {claimName: data-db-${ordinal}}}]
+  volumes: [{name: data, persistentVolumeClaim: {claimName: data-${name}-${ordinal}}}]
 `;
   const account = 'apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default}\n';
   await apply(account);
   await apply(`${set(3)}${[0, 1, 2].map(member).join('')}`);
+  return { set, replicas };
+}
+
+test('a scale-down that deletes PVCs needs --allow-data-loss', async () => {
+  const { set, replicas } = await setThatDeletes('db');
   expect((await apply(set(2))).stderr).toContain('[ORD_APPLY_DATA_LOSS]');
   expect(await replicas()).toBe(3);
   expect((await apply(set(2), '--allow-data-loss')).code).toBe(0);
   expect(await replicas()).toBe(2);
+});
+
+test('a terminal is asked before a loss, unless standard input has the manifests', async (context) => {
+  skipWithout(context, ['script']);
+  const { set, replicas } = await setThatDeletes('asked');
+  const file = join(folder, 'smaller.yaml');
+  writeFileSync(file, set(2));
+  const start = (...argv: string[]) =>
+    inTerminal(argv, { env, directory: folder, rows: 40, cols: 200 });
+  const piped = start('sh', '-c', 'cat "$0" | "$@" apply -f -', file, ...ordinalWords);
+  await piped.shows('[ORD_APPLY_DATA_LOSS]');
+  expect(await piped.ended()).toBe(1);
+  const answer = async (text: string) => {
+    const terminal = start(...ordinalWords, 'apply', '-f', file);
+    await terminal.shows(/PVC data-asked-2 .*Continue\? \[y\/N\]/s);
+    terminal.type(`${text}\n`);
+    return { code: await terminal.ended(), replicas: await replicas() };
+  };
+  expect(await answer('n')).toEqual({ code: 1, replicas: 3 });
+  expect(await answer('y')).toEqual({ code: 0, replicas: 2 });
 });
 
 test('changing the mount path of a PVC is refused without --allow-data-loss', async () => {

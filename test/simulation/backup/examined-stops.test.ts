@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import { concernText, isLoss } from '../../../src/core/base/pure/concern.ts';
 import { restartPatch, withPatch } from '../../../src/statefulset/rollout/plan/rollout-changes.ts';
 import { reviewChange, reviewScaling } from '../../../src/tools/apply/review-change.ts';
 import { reviewApply } from '../../../src/tools/apply/review.ts';
@@ -54,7 +55,9 @@ async function questions(app: SmallApplication, faults?: Faults): Promise<string
     ];
     for (const wanted of changes)
       reviews.push(await reviewChange(cluster, { live, wanted }, options));
-    asked.push(...reviews.map(({ risks }) => risks.join('\n')));
+    asked.push(
+      ...reviews.map(({ concerns }) => concerns.filter(isLoss).map(concernText).join('\n')),
+    );
   }, faults);
   expect(outcome).toMatch(/^ok/);
   return asked;
@@ -94,7 +97,7 @@ describe.skipIf(!hasGnuTar)('a database that seems to be outside its PVC', () =>
         const texts: string[] = [];
         const outcome = await app.run(async ({ cluster }) => {
           const review = await reviewApply(cluster, [manifest], { clock: app.stage.time.clock });
-          texts.push(...[...review.losses, ...review.warnings].map(({ message }) => message));
+          texts.push(...review.concerns.map(concernText));
         });
         expect(outcome).toMatch(/^ok/);
         return texts;

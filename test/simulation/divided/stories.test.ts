@@ -21,6 +21,7 @@ import { rolloutState } from '../../../src/statefulset/rollout/plan/rollout-stat
 import { buildFacts } from '../../../src/tools/explain/plan/facts.fixture.ts';
 import { notesOnDividedSet } from '../../../src/tools/explain/plan/kinds/divided-notes.ts';
 import { explainSet } from '../../../src/tools/explain/plan/sets/explain-set.ts';
+import { noteText } from '../../../src/tools/explain/published.ts';
 import { SET } from './site.ts';
 import { reasonOf, Sites, type SitesOptions, templateOf } from './sites.ts';
 
@@ -356,15 +357,15 @@ test('OS-704: a fence by annotation survives an apply, and why names the old vol
   await sites.pass(15_000);
   expect(sites.running).toEqual(allInA);
   const advice = /db-2 would return to earlier PVCs in b.*delete pvc data-db-2 -n \S+ --context b/;
-  expect(whyIn('a').notes?.join()).toMatch(advice);
+  expect(whyIn('a').notes?.map(noteText).join()).toMatch(advice);
   const lifted = { ...readIn('a'), metadata: SET };
-  expect(notesOnDividedSet(readIn('a'), lifted).join()).toMatch(advice);
+  expect(notesOnDividedSet(readIn('a'), lifted).map(noteText).join()).toMatch(advice);
   await sites.annotate('a', { [FENCED]: null });
   await untilRunning(AS_ASKED);
   await untilSaid('b', 'Ready', 'Ready');
   sites.switchOff('b');
   await untilSaid('a', 'ClustersReady', 'ClusterLost');
-  expect(whyIn('a').notes?.join()).toContain(
+  expect(whyIn('a').notes?.map(noteText).join()).toContain(
     'After a fence, db-2 would return to earlier PVCs in a',
   );
 });

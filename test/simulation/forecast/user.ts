@@ -8,6 +8,7 @@ import {
 } from '../../../src/core/api/resource-definition.ts';
 import { persistentVolumeClaims, statefulSets } from '../../../src/core/api/resources.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
+import { concernText, isLoss, type Concern } from '../../../src/core/base/pure/concern.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import { scaleObject } from '../../../src/core/client/scale-object.ts';
@@ -27,6 +28,9 @@ import { deletionCausesOf } from '../../../src/tools/owners/plan/deleters.ts';
 import { NAMESPACE as namespace } from '../random-set.ts';
 import type { ForecastCluster } from './forecast-cluster.ts';
 import { manifestOf, type Accident, type Action } from './stories.ts';
+
+const questionOf = (concerns: readonly Concern[] = []) =>
+  concerns.filter(isLoss).map(concernText).join();
 
 export interface Announcement {
   readonly forecast: Forecast;
@@ -117,15 +121,15 @@ export class User {
     if (action.does === 'scale') {
       const object = await client.resource(this.#resource).get(NAME);
       const change = { object, from: object.spec?.replicas ?? 1, to: action.replicas };
-      const { forecasts, risks } = await reviewScaling(this.#open, [change], { clock });
+      const { forecasts, concerns } = await reviewScaling(this.#open, [change], { clock });
       const ofAudit = this.#audit(object);
       await this.take(action);
-      return forecasts[0] && { forecast: forecasts[0], question: risks.join(), ofAudit };
+      return forecasts[0] && { forecast: forecasts[0], question: questionOf(concerns), ofAudit };
     }
     let announced: Announcement | undefined;
     const review = async (live: AnySet, wanted: AnySet) => {
-      const { forecasts, risks } = await reviewChange(this.#open, { live, wanted }, { clock });
-      announced = forecasts[0] && { forecast: forecasts[0], question: risks.join() };
+      const { forecasts, concerns } = await reviewChange(this.#open, { live, wanted }, { clock });
+      announced = forecasts[0] && { forecast: forecasts[0], question: questionOf(concerns) };
     };
     await this.take(action, review).catch((error: unknown) => {
       if (!(error instanceof OrdinalError && error.code === 'ORD_ROLLOUT')) throw error;
@@ -140,9 +144,9 @@ export class User {
     if (!planned || planned.change === 'none') return undefined;
     // `apply` refuses an invalid spec, but kubectl stores it, after `plan` has shown its losses.
     if (planned.change === 'refused')
-      return { forecast: planned, question: planned.losses?.join() ?? '' };
-    const { losses, unchecked } = await reviewApply(this.#open, [manifest], { clock });
-    const question = [...losses, ...unchecked].map(({ message }) => message).join();
+      return { forecast: planned, question: questionOf(planned.losses) };
+    const { concerns } = await reviewApply(this.#open, [manifest], { clock });
+    const question = questionOf(concerns);
     const { findings } = lintObjects({ previous: [this.#applied!], current: [manifest] });
     const ofLint = findings.flatMap(({ rule, message }) => (rule === 'pvc-deleted' ? message : []));
     return { forecast: planned, question, ofLint: ofLint.join() };

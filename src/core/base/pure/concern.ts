@@ -1,5 +1,4 @@
 // What a command has found out before it changes anything: a loss, a doubt, or something to know.
-import { warningLine } from './warning.ts';
 
 export interface Concern {
   /** Such as `data-not-on-pvc`. Code tells concerns apart by it, and never by their text. */
@@ -40,8 +39,9 @@ export const asLoss = withSeverity('loss');
 export const isLoss = ({ severity }: Concern) => severity === 'loss';
 export const needsConsent = (concern: Concern) => isLoss(concern) || concern.severity === 'doubt';
 
-/** The message and the remedy as one line. */
-export const concernText = ({ message, remedy }: Concern) => warningLine(message, remedy);
+/** The message and the remedy as one line. A capital begins a new sentence. */
+export const concernText = ({ message, remedy }: Pick<Concern, 'message' | 'remedy'>): string =>
+  remedy ? `${message}${/^[A-Z]/.test(remedy) ? '.' : ';'} ${remedy}` : message;
 
 /** The same for a list in which warnings stand among notes. */
 export const markedText = (concern: Concern) =>

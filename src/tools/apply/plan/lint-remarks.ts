@@ -1,16 +1,11 @@
 // Chooses the findings of `lint` that a command reports before it changes a workload.
 import { namespaceOf } from '../../../core/api/meta/object.ts';
+import { asLoss, asWarning, type Concern } from '../../../core/base/pure/concern.ts';
 import type { Change } from '../../lint/plan/change.ts';
 import type { Finding, RuleName } from '../../lint/plan/finding.ts';
 import { kindAndNameOf } from '../../lint/plan/object-names.ts';
 import { withoutSecrets } from '../../lint/plan/without-secrets.ts';
-import { DATA_NOT_ON_PVC_TAG } from '../../stops/plan/stop-losses.ts';
-
-export interface ObjectMessage {
-  /** `statefulset/web`. */
-  readonly object: string;
-  readonly message: string;
-}
+import { isLostDatabase } from '../../stops/plan/stop-losses.ts';
 
 export interface LintOutcome {
   readonly findings: readonly Finding[];
@@ -31,8 +26,8 @@ const FIRST_MISTAKES = new Set<RuleName>(['pvc-shared', 'data-not-on-pvc', 'repl
 
 const isFirstMistake = ({ rule }: Finding) => FIRST_MISTAKES.has(rule);
 
-const isLoss = ({ rule, severity, losesData }: Finding) =>
-  losesData === true || (severity === 'error' && OF_LOSS.has(rule));
+const losesData = ({ rule, severity, losesData: isMarked }: Finding) =>
+  isMarked === true || (severity === 'error' && OF_LOSS.has(rule));
 
 const isWarning = (finding: Finding) =>
   (finding.severity === 'error' || OF_LOSS.has(finding.rule) || isFirstMistake(finding)) &&
@@ -40,10 +35,11 @@ const isWarning = (finding: Finding) =>
   // The server has accepted the change, whatever the rules expect.
   finding.rule !== 'upgrade-rejected';
 
-function remarkOf(finding: Finding): ObjectMessage {
+function remarkOf(finding: Finding): Concern {
   const { object, message, rule, steps } = finding;
   const advice = isFirstMistake(finding) && steps[0] ? ` ${steps[0].how}` : '';
-  return { object: kindAndNameOf(object), message: `${message}${advice} [${rule}]` };
+  const concernOf = losesData(finding) ? asLoss : asWarning;
+  return concernOf(rule, `${message}${advice} [${rule}]`, { object: kindAndNameOf(object) });
 }
 
 /** The finding says that the present pods of the workload have a database outside their PVCs. */
@@ -53,7 +49,7 @@ const isOfPresentPods = ({ isOfPresentPods: isMarked, object }: Finding, workloa
   namespaceOf(object) === workload.namespace;
 
 export const asksAboutDatabase = ({ findings }: LintOutcome, workload: NamedWorkload) =>
-  findings.some((finding) => isLoss(finding) && isOfPresentPods(finding, workload));
+  findings.some((finding) => losesData(finding) && isOfPresentPods(finding, workload));
 
 /** For a workload whose pods were seen to have their databases on their PVCs. */
 export const withoutDisproved = (result: LintOutcome, workload: NamedWorkload): LintOutcome => ({
@@ -64,8 +60,8 @@ export const withoutDisproved = (result: LintOutcome, workload: NamedWorkload): 
 /** An accepted loss counts too, because an acceptance outlasts the change that it was meant for. */
 export function lintRemarks(
   result: LintOutcome,
-  forecasts: readonly { object: string; losses?: readonly string[] }[] = [],
-) {
+  forecasts: readonly { object: string; losses?: readonly Concern[] }[] = [],
+): Concern[] {
   // The forecast names the PVCs that a set deletes, and the pods that lose their database.
   const isForecast = ({ rule, object, isOfScaleDown }: Finding) =>
     isOfScaleDown === true ||
@@ -73,12 +69,9 @@ export function lintRemarks(
       forecasts.some(
         (forecast) =>
           forecast.object.toLowerCase() === kindAndNameOf(object) &&
-          forecast.losses?.some((loss) => loss.endsWith(DATA_NOT_ON_PVC_TAG)),
+          forecast.losses?.some(isLostDatabase),
       ));
   const own = result.findings.filter((finding) => !isForecast(finding));
   const findings = withoutSecrets(own, result.change);
-  return {
-    losses: findings.filter(isLoss).map(remarkOf),
-    warnings: findings.filter((finding) => !isLoss(finding) && isWarning(finding)).map(remarkOf),
-  };
+  return findings.filter((finding) => losesData(finding) || isWarning(finding)).map(remarkOf);
 }

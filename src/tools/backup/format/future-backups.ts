@@ -1,6 +1,6 @@
 // Backups whose names have a time in the future, because a clock was wrong. They must not pass for
 // the newest ones. Pure.
-import { type Warning } from '../../../core/base/pure/warning.ts';
+import { warningOf, type Warning } from '../../../core/base/pure/warning.ts';
 import type { DescribedBackup } from './backup-description.ts';
 import { isInFuture, timeOfName, backupScopeOf, type BackupInfo } from './backup-format.ts';
 import { clusterOriginOf, recordedIdentity } from './cluster-id.ts';
@@ -48,9 +48,10 @@ export function futureWarnings(names: readonly string[], nowMs: number): Warning
   if (future.length === 0) return [];
   const subject = `the backup ${future[0]}${future.length > 1 ? ` and ${future.length - 1} more have` : ' has'}`;
   return [
-    [
-      `warning: ${subject} a time in the future; the time here is ${new Date(nowMs).toISOString()}. Such a backup does not count as recent, and retention neither counts nor deletes it`,
+    warningOf(
+      'future-backup',
+      `${subject} a time in the future; the time here is ${new Date(nowMs).toISOString()}. Such a backup does not count as recent, and retention neither counts nor deletes it`,
       'correct the clock that is wrong',
-    ],
+    ),
   ];
 }

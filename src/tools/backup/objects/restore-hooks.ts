@@ -1,7 +1,7 @@
 // Velero's restore hooks, which an application may rely on and which Ordinal does not run. Pure.
 import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { type Warning } from '../../../core/base/pure/warning.ts';
+import { warningOf, type Warning } from '../../../core/base/pure/warning.ts';
 import { titleOf } from './stored-objects.ts';
 
 const RESTORE_HOOK = /^(init|post)\.hook\.restore\.velero\.io\/(command|container-image)$/;
@@ -14,10 +14,11 @@ export function restoreHookWarnings(objects: readonly KubernetesObject[]): Warni
     const hooks = keys.filter((key) => RESTORE_HOOK.test(key));
     if (hooks.length === 0) return [];
     return [
-      [
-        `warning: Ordinal does not run Velero's restore hooks, which ${titleOf(object)} has in ${hooks.join(' and ')}`,
+      warningOf(
+        'restore-hooks',
+        `Ordinal does not run Velero's restore hooks, which ${titleOf(object)} has in ${hooks.join(' and ')}`,
         'run their commands yourself after a restore',
-      ],
+      ),
     ];
   });
 }

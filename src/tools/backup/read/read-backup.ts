@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { splitDocuments } from '../../../core/api/meta/yaml-documents.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import { type Warn } from '../../../core/base/pure/warning.ts';
+import { warningOf, type Warn } from '../../../core/base/pure/warning.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { abbreviatedList } from '../../../core/volume-copy/plan/tar-messages.ts';
@@ -116,7 +116,10 @@ export async function readBackup(
     const all = await describeRelatedBackups(place, backupScopeOf(name), await place.list());
     for (const historyBreak of unresolvedBreaks(described, all, scope))
       options.warn?.(
-        `warning: in ${name}, ${historyBreakText(historyBreak, all)}; name that held backup for the earlier data`,
+        ...warningOf(
+          'history-break',
+          `in ${name}, ${historyBreakText(historyBreak, all)}; name that held backup for the earlier data`,
+        ),
       );
   }
   if (backup === undefined && !options.isRehearsal && info.unready?.length) {

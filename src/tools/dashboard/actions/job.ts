@@ -1,7 +1,8 @@
 // The kubectl and ordinal commands behind a button. The dashboard runs the commands that it shows,
 // or sends the one request of such a command itself.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { CommandMessage, Question } from '../../../core/shell/dashboard-channel.ts';
+import type { Reasons } from '../../../core/base/consent.ts';
+import type { CommandMessage } from '../../../core/shell/dashboard-channel.ts';
 import type { SetPatch } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import type { Command } from '../../explain/plan/command.ts';
 import type { ActionPreview, JobView } from '../action-protocol.ts';
@@ -42,7 +43,7 @@ export interface RunOptions {
   /** Interrupts the command as one Ctrl-C does. */
   readonly signal: AbortSignal;
   /** Answers the question that our own commands ask before a loss. Default: no. */
-  readonly confirm?: (question: Question) => boolean;
+  readonly confirm?: (question: Reasons) => boolean;
   readonly onMessage?: (message: CommandMessage) => void;
 }
 

@@ -3,7 +3,7 @@
 import { parseOneObject } from '../../../core/api/meta/object-arguments.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { errorMessage } from '../../../core/base/errors.ts';
+import { concernText, isLoss, type Concern } from '../../../core/base/pure/concern.ts';
 import { namesResource } from '../../../core/client/object-words.ts';
 import {
   restartPatch,
@@ -12,14 +12,15 @@ import {
   type SetPatch,
 } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import { reviewChange, reviewScaling } from '../../apply/review-change.ts';
-import { objectMessageText, risksOf } from '../../apply/review.ts';
+import { textWithObject } from '../../apply/review.ts';
 import type { DataReview } from '../../objects/review-data.ts';
 import { reviewDeletion } from '../../objects/review-deletion.ts';
 import type { ActionPreview } from '../action-protocol.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { refOf } from '../cluster/workloads.ts';
 import type { ActionTools } from './action-tools.ts';
-import type { ActionJob, Invocation, RunOptions } from './job.ts';
+import { captureCommands, type CaptureOptions } from './capture-commands.ts';
+import type { ActionJob, Invocation } from './job.ts';
 import { reviewManifests } from './review-manifests.ts';
 import { undoOfSet } from './undo-job.ts';
 
@@ -46,21 +47,23 @@ export async function reviewJob(
   if (first?.args[0] === 'apply') {
     const { review, refusals } = await reviewManifests(first.stdin ?? '', tools);
     const refusal = refusals.length > 0 && { refusal: refusals.join('\n') };
-    return {
-      losses: risksOf(review),
-      warnings: review.warnings.map(objectMessageText),
-      ...refusal,
-    };
+    return { ...textsOf(review.concerns, textWithObject), ...refusal };
   }
   const reviews = await Promise.all(commands.map((command) => reviewCommand(command, tools)));
+  const texts = reviews.map((review) => textsOf(review?.concerns ?? [], concernText));
   return {
-    losses: reviews.flatMap((review) => review?.risks ?? []),
+    losses: texts.flatMap(({ losses }) => losses),
     warnings: [
       ...warnings,
-      ...reviews.flatMap((review) => [...(review?.warnings ?? []), ...keptText(review)]),
+      ...texts.flatMap((own, at) => [...own.warnings, ...keptText(reviews[at])]),
     ],
   };
 }
+
+const textsOf = (concerns: readonly Concern[], textOf: (concern: Concern) => string) => ({
+  losses: concerns.filter(isLoss).map(textOf),
+  warnings: concerns.filter((concern) => !isLoss(concern)).map(textOf),
+});
 
 /** The restore's own preview, with the questions that it would ask. */
 async function dryRun(
@@ -68,38 +71,21 @@ async function dryRun(
   { programs }: ActionTools,
   watching: Watching,
 ): Promise<JobReview> {
-  const printed = { stdout: '', stderr: '' };
   const asked = { losses: new Set<string>(), doubts: new Set<string>() };
-  const options: RunOptions = {
+  const options: CaptureOptions = {
     signal: watching.signal,
-    onOutput(text, stream) {
-      printed[stream] += text;
-      if (stream === 'stderr') watching.onWarnings?.(messages());
-    },
+    onConcerns: (concerns) => watching.onWarnings?.(concerns.map(concernText)),
     confirm(question) {
       for (const part of ['losses', 'doubts'] as const)
         for (const text of question[part]) asked[part].add(text);
       return true;
     },
   };
-  const messages = () =>
-    printed.stderr
-      .split(/^ordinal: (?:warning: )?/m)
-      .map((text) => text.trim())
-      .filter(Boolean);
-  try {
-    for (const command of commands)
-      await programs.run({ ...command, args: [...command.args, '--dry-run'] }, options);
-  } catch (error) {
-    const warnings = messages();
-    return { losses: [], refusal: warnings.pop() ?? errorMessage(error), warnings };
-  }
-  return {
-    losses: [...asked.losses],
-    doubts: [...asked.doubts],
-    warnings: messages(),
-    plan: printed.stdout,
-  };
+  const dryRuns = commands.map((command) => ({ ...command, args: [...command.args, '--dry-run'] }));
+  const { stdout, concerns, failure } = await captureCommands(programs, dryRuns, options);
+  const warnings = concerns.map(concernText);
+  if (failure !== undefined) return { losses: [], refusal: failure, warnings };
+  return { losses: [...asked.losses], doubts: [...asked.doubts], warnings, plan: stdout };
 }
 
 function keptText(review: DataReview | undefined): string[] {
@@ -113,7 +99,7 @@ function keptText(review: DataReview | undefined): string[] {
 async function reviewCommand(
   command: Invocation,
   { state, cluster, write }: ActionTools,
-): Promise<(DataReview & { warnings?: readonly string[] }) | undefined> {
+): Promise<DataReview | undefined> {
   const [verb] = command.args;
   const objects = command.request ? [command.request.object] : objectsOf(command, state);
   const [live] = objects;

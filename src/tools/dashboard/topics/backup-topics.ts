@@ -1,11 +1,11 @@
 // The backups of a location, from `ordinal backup list`, and the running backups and restores.
-import { errorMessage } from '../../../core/base/errors.ts';
 import { commandOf } from '../../../core/base/pure/command.ts';
+import { markedText } from '../../../core/base/pure/concern.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import type { BackupRow } from '../action-protocol.ts';
 import type { ActionTools } from '../actions/action-tools.ts';
 import { locationArgument, subjectArguments } from '../actions/backup-job.ts';
-import type { RunOptions } from '../actions/job.ts';
+import { captureCommands } from '../actions/capture-commands.ts';
 import type { ClusterCache } from '../cluster/cluster-cache.ts';
 import { sendOnChange, type Handlers } from './topic.ts';
 
@@ -33,15 +33,13 @@ export const backupTopics = ({
   async backups({ location, namespace, set }, channel) {
     const subject = subjectArguments(set ?? { kind: '', name: '', namespace });
     const args = ['backup', 'list', locationArgument(location), ...subject, '--output=json'];
-    const printed = { stdout: '', stderr: '' };
-    const onOutput: RunOptions['onOutput'] = (text, stream) => (printed[stream] += text);
-    const messages = () => printed.stderr.replaceAll(/^ordinal: /gm, '').trim();
-    try {
-      await programs.run(commandOf('ordinal', ...args), { onOutput, signal: channel.signal });
-    } catch (cause) {
-      throw new Error(messages() || errorMessage(cause), { cause });
-    }
-    const { backups } = JSON.parse(printed.stdout) as { backups: ListedBackup[] };
+    const list = [commandOf('ordinal', ...args)];
+    const { stdout, concerns, failure } = await captureCommands(programs, list, {
+      signal: channel.signal,
+    });
+    const warnings = concerns.map(markedText);
+    if (failure !== undefined) throw new Error([...warnings, failure].join('\n'));
+    const { backups } = JSON.parse(stdout) as { backups: ListedBackup[] };
     const hasSeveralClusters = new Set(backups.flatMap(({ cluster }) => cluster ?? [])).size > 1;
     const newest = backups
       .toSorted((left, right) => (parseTime(right.created) ?? 0) - (parseTime(left.created) ?? 0))
@@ -50,7 +48,7 @@ export const backupTopics = ({
     await sendOnChange(state, channel, () => ({
       rows: newest.map((backup) => rowOf(backup, state.cache, hasSeveralClusters)),
       total: backups.length,
-      warnings: messages(),
+      warnings: warnings.join('\n'),
     }));
   },
   jobs(_, channel) {

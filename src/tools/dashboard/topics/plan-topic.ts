@@ -8,6 +8,7 @@ import { effectiveChanges } from '../../../core/api/ordinal/effective-changes.ts
 import { resourcePath } from '../../../core/api/resource-definition.ts';
 import { monotonicMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
+import { isLoss } from '../../../core/base/pure/concern.ts';
 import { withPatch } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import { writtenPlanFindings } from '../../apply/lint-for-plan.ts';
 import { reviewChange } from '../../apply/review-change.ts';
@@ -76,21 +77,19 @@ async function checkManifests(
     warn: (problem) => problems.push(problem),
   });
   // What is about no object of the manifests is shown with the first one.
-  const isAt = (index: number) => (about: { object: string; namespace?: string }) =>
+  const isAt = (index: number) => (about: { object?: string | undefined; namespace?: string }) =>
     index ===
     Math.max(
       0,
       forecasts.findIndex(
         ({ object, namespace }) =>
-          object.toLowerCase() === about.object.toLowerCase() &&
+          object.toLowerCase() === about.object?.toLowerCase() &&
           (about.namespace ?? namespace) === namespace,
       ),
     );
   return forecasts.map((forecast, index) => {
-    const risks = [...review.losses, ...review.unchecked].filter(isAt(index));
-    const losses = [
-      ...new Set([...(forecast.losses ?? []), ...risks.map(({ message }) => message)]),
-    ];
+    const risks = review.concerns.filter(isLoss).filter(isAt(index));
+    const losses = [...(forecast.losses ?? []), ...risks];
     const own = findings.filter(isAt(index)).map(({ message, rule, steps }) => ({
       message: `${message} [${rule}]`,
       advice: steps.map(adviceToRead),
@@ -123,8 +122,8 @@ async function checkEdit(action: DashboardAction, tools: ActionTools): Promise<P
     return [plannedObject({ ...known, change: 'refused', fields: [], refusal })];
   }
   const options = { clock: state.clock, writeStep: write, facts: state.workload(target)?.facts };
-  const { forecasts, risks, warnings } = await reviewChange(cluster, { live, wanted }, options);
+  const { forecasts, concerns } = await reviewChange(cluster, { live, wanted }, options);
   const [forecast = { ...known, change: 'update', fields: effectiveChanges(live, wanted) }] =
     forecasts;
-  return [plannedObject({ ...forecast, losses: risks, warnings })];
+  return [plannedObject({ ...forecast, losses: concerns.filter(isLoss), warnings: concerns })];
 }

@@ -2,9 +2,11 @@
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json } from '../../../core/api/meta/object.ts';
+import { concernText, isLoss } from '../../../core/base/pure/concern.ts';
 import { availabilityText } from '../../explain/explanation-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
 import type { Rollout } from '../../explain/plan/forecast/forecast-rollout.ts';
+import { isConcern, type Note } from '../../explain/plan/reason.ts';
 import type { Step } from '../../explain/written.ts';
 import type { Advice, PlannedObject } from '../protocol.ts';
 
@@ -21,10 +23,10 @@ export function plannedObject(
   findings: PlannedObject['warnings'] = [],
 ): PlannedObject {
   const { object, namespace, change, refusal, untried, rollout, immutable = [] } = forecast;
-  const plain = (texts: readonly string[] = []) =>
-    texts.map((text) => text.replace(/^warning: /, ''));
-  const losses = plain(forecast.losses);
-  const warnings = plain(forecast.warnings).filter((warning) => !losses.includes(warning));
+  const plain = (notes: readonly Note[] = []) =>
+    notes.map((note) => (isConcern(note) ? concernText(note) : note));
+  const losses = [...new Set(plain(forecast.losses))];
+  const warnings = plain(forecast.warnings?.filter((warning) => !isLoss(warning)));
   return {
     object,
     namespace,

@@ -5,6 +5,7 @@ import { indexedBy } from '../../../core/base/pure/memoize.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import type { ClusterFacts } from '../../explain/plan/facts.ts';
 import { explainService } from '../../explain/plan/kinds/explain-service.ts';
+import { noteText } from '../../explain/published.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { refOf } from '../cluster/workloads.ts';
 import type { ServiceRow } from '../protocol.ts';
@@ -28,7 +29,7 @@ export function serviceRow(service: Service, facts: ClusterFacts, write: WriteSt
     ...refOf(service),
     tone: TONE_OF_SEVERITY[severity],
     summary,
-    notes,
+    notes: notes.map(noteText),
     address: externalName ?? (clusterIP === 'None' ? 'headless' : clusterIP),
     ports: ports.map(({ port, targetPort = port, protocol = 'TCP' }) => ({
       port,

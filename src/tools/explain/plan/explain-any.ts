@@ -27,7 +27,7 @@ import { explainService } from './kinds/explain-service.ts';
 import { explainOtherPods } from './pods/explain-others.ts';
 import { withNextStart } from './pods/next-start.ts';
 import { withNotesOnMachine } from './pods/plain-processes.ts';
-import { SEVERITIES, type DerivedExplanation } from './reason.ts';
+import { isConcern, SEVERITIES, type DerivedExplanation } from './reason.ts';
 import { explainSet } from './sets/explain-set.ts';
 
 /**
@@ -133,7 +133,7 @@ export function explainNamespace(facts: ClusterFacts): DerivedExplanation[] {
     ...all('HorizontalPodAutoscaler'),
   ];
   const needsAttention = (explanation: DerivedExplanation) =>
-    hasProblem(explanation) || explanation.notes?.some((note) => note.startsWith('warning: '));
+    hasProblem(explanation) || explanation.notes?.some(isConcern);
   return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(needsAttention)];
 }
 

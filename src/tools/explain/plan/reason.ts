@@ -1,6 +1,7 @@
 // The data types of an explanation. `C` is the command type: structured during planning, and shell
 // text in the output.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { concernText, type Concern } from '../../../core/base/pure/concern.ts';
 import type { Command } from './command.ts';
 
 /**
@@ -56,6 +57,17 @@ export type MemberState = 'ready' | 'not ready' | 'pending' | 'missing' | 'termi
 export const SEVERITIES = ['down', 'degraded', 'waiting', 'well'] as const;
 export type Severity = (typeof SEVERITIES)[number];
 
+/** A text is only for information. What a reader or a command has to heed is a concern. */
+export type Note = string | Concern;
+
+export const isConcern = (note: Note) => typeof note !== 'string';
+
+/** Changes the whole text, with the remedy of a concern. */
+export const withText = (note: Note, change: (text: string) => string): Note =>
+  isConcern(note)
+    ? { ...note, message: change(concernText(note)), remedy: undefined }
+    : change(note);
+
 /** What one object and its parts wait for. */
 export interface Explanation<C = Command> {
   /** `StatefulSet/web`, `Pod/api-5c7`, `PersistentVolumeClaim/data-web-2`. */
@@ -70,7 +82,7 @@ export interface Explanation<C = Command> {
   /** The members of a set, by ordinal. */
   readonly members: readonly MemberReport<C>[];
   /** Additional information that is not a problem. */
-  readonly notes?: readonly string[];
+  readonly notes?: readonly Note[];
   /** The resources that the user may not read, which may hide further reasons. */
   readonly unread: readonly string[];
 }
@@ -101,7 +113,7 @@ interface Findings {
   readonly summary: string;
   readonly waits: readonly Reason[];
   readonly works: boolean;
-  readonly notes?: readonly string[];
+  readonly notes?: readonly Note[];
 }
 
 /** Builds the explanation of an object that has no members. */

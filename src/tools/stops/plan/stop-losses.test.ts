@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
+import { concernText, isLoss } from '../../../core/base/pure/concern.ts';
 import { dataOutsidePvc } from '../../catalog/plan/data/data-outside.ts';
 import { serverOf, type ServerParts } from '../../catalog/plan/data/servers.fixture.ts';
 import { stopLossesOf } from './stop-losses.ts';
@@ -35,15 +36,14 @@ test.for([
   ["a crash has already taken the container's files", member(CRASHED), [0, 0]],
   ['an emptyDir outlasts a crash', member(CRASHED, ON_EMPTY_DIR), [1, 0]],
 ] as const)('%s', ([, found, counts]) => {
-  const { losses, warnings } = stopLossesOf([found]);
-  expect([losses.length, warnings.length]).toEqual(counts);
+  const concerns = stopLossesOf([found]);
+  const losses = concerns.filter(isLoss);
+  expect([losses.length, concerns.length - losses.length]).toEqual(counts);
 });
 
 test('members with the same mistake share one text, which has the right path', () => {
-  const { losses } = stopLossesOf(
-    ['db-0', 'db-1', 'db-2'].map((name) => member(RUNNING, {}, name)),
-  );
-  expect(losses).toEqual([
+  const losses = stopLossesOf(['db-0', 'db-1', 'db-2'].map((name) => member(RUNNING, {}, name)));
+  expect(losses.map(concernText)).toEqual([
     expect.stringMatching(
       /db-0 loses .* db-1, db-2.* mount the PVC at \/var\/lib\/postgresql\/data/,
     ),

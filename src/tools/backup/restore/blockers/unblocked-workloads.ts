@@ -4,6 +4,7 @@ import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { sleep, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { warningOf } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { apiOf } from '../../../owners/find-owners.ts';
@@ -47,7 +48,7 @@ export async function stopUnblockableWorkloads(
   const owners = await readWorkloadOwners(client, workloads);
   refuseBarePods(unblockable, owners);
   const active = owners.filter((owner) => !isSuspended(owner));
-  for (const parent of fluxParentWarnings(owners)) work.warn(`warning: ${parent}`);
+  for (const parent of fluxParentWarnings(owners)) work.warn(...warningOf('active-owner', parent));
   refuseUnlessSuspendable(unblockable, named, active);
   if (unblockable.isDryRun) return;
 

@@ -10,7 +10,7 @@ import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/sta
 import { volumeAttributesClasses } from '../../../../core/api/other-resources.ts';
 import { storageClasses } from '../../../../core/api/resources.ts';
 import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
-import { type Warn } from '../../../../core/base/pure/warning.ts';
+import { warningOf, type Warn } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
@@ -39,8 +39,11 @@ export async function withUsableAttributesClasses<T extends KubernetesObject>(
   }
   for (const problem of problems)
     warn(
-      `warning: ${titleOf(object)} is restored without the VolumeAttributesClass ${problem}`,
-      `change your manifests too`,
+      ...warningOf(
+        'attributes-class',
+        `${titleOf(object)} is restored without the VolumeAttributesClass ${problem}`,
+        `change your manifests too`,
+      ),
     );
   return problems.size > 0 ? changed : object;
 }

@@ -12,6 +12,7 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { configMaps } from '../../../../core/api/resources.ts';
+import { warningOf } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -68,7 +69,10 @@ export async function spareEmptyWorkloads(
     for (const name of claimsOf(candidate.members)) spared.add(name);
     leftRunning.push(...candidate.workloads.map(titleOf));
     work.warn(
-      `warning: ${titlesOf(candidate)} is left running, because ${claimsText(candidate)} empty, both now and in the backup. Its data may be elsewhere, such as in the container, where it is not restored and a stop would erase it`,
+      ...warningOf(
+        'left-running',
+        `${titlesOf(candidate)} is left running, because ${claimsText(candidate)} empty, both now and in the backup. Its data may be elsewhere, such as in the container, where it is not restored and a stop would erase it`,
+      ),
     );
   }
   const rest = members.flatMap((member) => {

@@ -11,6 +11,7 @@ import {
 import { namespaces, persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { warningOf } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
@@ -49,7 +50,7 @@ export async function checkTerminatingNamespaces(
       throw new OrdinalError(code, message, {
         action: `${action}. To restore the others now, add --exclude-namespace ${namespace}`,
       });
-    warn(`warning: ${message} (${action})`);
+    warn(...warningOf('terminating-namespace', `${message} (${action})`));
   }
 }
 

@@ -5,7 +5,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
-import { asLoss, asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
+import { asLoss, type Concern, isLoss } from '../../../../core/base/pure/concern.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
 import { findStrayDatabases } from '../../../stops/find-stray-databases.ts';
 import { actionsOn } from '../../../stops/plan/finding-states.ts';
@@ -38,9 +38,7 @@ export async function databasesOutsideClaims(restore: CheckedRestore): Promise<C
     const found = restore.isDryRun
       ? await readDataOutside(client, stopped)
       : await examineStops(restore.cluster, stopped, restore.work);
-    concerns.push(
-      ...stopLossesOf(found).warnings.map((text) => asWarning('data-not-on-pvc', text)),
-    );
+    concerns.push(...stopLossesOf(found).filter((concern) => !isLoss(concern)));
     const lost = found.find((finding) => actionsOn(finding).stop === 'ask');
     if (lost) {
       const { message, action } = lossOnStop(lost.pod, lost.outside);

@@ -5,6 +5,7 @@ import { isStopped, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/members.ts';
 import { commandOf, quoted } from '../../../../core/base/pure/command.ts';
+import { warningOf } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
@@ -61,8 +62,11 @@ export async function warnOfFewerMembers(
       ? `give ${owner.kind} ${owner.name} its earlier size, and run ${quoted(again)}`
       : `run ${quoted(scale, again)}`;
     warn(
-      `warning: the backup has ${before} members of ${titleOf(live)}, but the set now has ${now}, so ${abbreviatedList(absent)} will not run. The others may count on them for a quorum or for a part of the data`,
-      `To restore all, ${isStopped(live) ? 'start the set, and then ' : ''}${how}`,
+      ...warningOf(
+        'fewer-members',
+        `the backup has ${before} members of ${titleOf(live)}, but the set now has ${now}, so ${abbreviatedList(absent)} will not run. The others may count on them for a quorum or for a part of the data`,
+        `To restore all, ${isStopped(live) ? 'start the set, and then ' : ''}${how}`,
+      ),
     );
   }
 }

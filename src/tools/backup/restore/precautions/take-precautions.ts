@@ -95,7 +95,7 @@ export async function takePrecautions(
   for (const precaution of PRECAUTIONS) {
     for (const concern of await precaution(restore)) {
       refuseUnconfirmable([concern], options, WORDING);
-      if (!needsConsent(concern)) work.warn(markedText(concern));
+      if (!needsConsent(concern)) work.warn(markedText(concern), undefined, concern);
       concerns.push(concern);
     }
   }

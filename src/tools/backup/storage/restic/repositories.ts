@@ -2,6 +2,7 @@
 // repository is derived from the master key of the main one, so it reveals no password.
 import { createHmac } from 'node:crypto';
 import { OrdinalError } from '../../../../core/base/errors.ts';
+import { warningOf } from '../../../../core/base/pure/warning.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import type { ExecOutcome } from '../../../../core/client/exec.ts';
 import {
@@ -68,8 +69,11 @@ export class Repositories {
     const exists = await this.#readMasterKey();
     if (exists && this.#hasNewline)
       this.work.warn(
-        `warning: the password of ${this.base} ends with a newline, so it does not work when typed or read from a file`,
-        `use RESTIC_PASSWORD=$'PASSWORD\\n', and note that beside your copy of it`,
+        ...warningOf(
+          'password-newline',
+          `the password of ${this.base} ends with a newline, so it does not work when typed or read from a file`,
+          `use RESTIC_PASSWORD=$'PASSWORD\\n', and note that beside your copy of it`,
+        ),
       );
     return exists;
   }
@@ -160,7 +164,10 @@ export class Repositories {
         if (outcome.exitCode !== RESTIC_EXIT.wrongPassword) return outcome;
         this.#withOtherPassword.add(namespace);
         this.work.warn(
-          `warning: your password does not open ${address}, so restic alone could not restore these volumes; if you have changed it, run \`restic -r ${address} key passwd\` with the old password`,
+          ...warningOf(
+            'other-password',
+            `your password does not open ${address}, so restic alone could not restore these volumes; if you have changed it, run \`restic -r ${address} key passwd\` with the old password`,
+          ),
         );
       }
       return await tenant(words, streams);

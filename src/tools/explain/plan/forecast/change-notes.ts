@@ -9,6 +9,7 @@ import { parsePodName } from '../../../../core/api/ordinal/pod-identity.ts';
 import { nameCollisionsOf, type NameCollision } from '../../../../core/api/ordinal/same-claims.ts';
 import { mountedClaim } from '../../../../statefulset/controller/plan/claims.ts';
 import type { ClusterFacts } from '../facts.ts';
+import type { Note } from '../reason.ts';
 import { notesOnClaimTemplateChange } from '../volumes/claim-edit-notes.ts';
 import { growthObstacle } from './workarounds.ts';
 
@@ -39,10 +40,10 @@ function storageClassNote({ field }: FieldChange): string | undefined {
 const AT_ONCE = /^metadata\.|^spec\.stopped$|\.whenDeleted$/;
 const WAITS_FOR_START = 'The set is stopped, so the changes take effect only after its next start.';
 
-export function notesOnChange({ live, wanted, fields, facts, keepsPods }: Change): string[] {
+export function notesOnChange({ live, wanted, fields, facts, keepsPods }: Change): Note[] {
   const ofTemplate = fields.filter(({ field }) => field.startsWith('spec.template'));
   const isMetadata = ({ field }: FieldChange) => field.startsWith('spec.template.metadata');
-  const notes: string[] = [];
+  const notes: Note[] = [];
   if (ofTemplate.length > 0 && ofTemplate.every(isMetadata) && keepsPods) {
     notes.push(
       'The pods restart only because their labels or annotations ' +

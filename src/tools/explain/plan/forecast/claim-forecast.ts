@@ -15,6 +15,7 @@ import { MEMBERS_MAX } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isSurgeMember, ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { retentionPolicy } from '../../../../core/api/ordinal/retention-policy.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { asLoss, asWarning, isLoss, type Concern } from '../../../../core/base/pure/concern.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { claimsOfOrdinal } from '../../../../statefulset/controller/plan/claim-changes.ts';
 import { leftMembersWithClaims } from '../../../../statefulset/controller/plan/membership/started-members.ts';
@@ -22,8 +23,8 @@ import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.
 import { remoteClaimsOf } from '../../../owners/plan/remote-claims.ts';
 import { fateOfData } from '../../../owners/plan/storage.ts';
 import { claimsOfSet, findNamed, type ClusterFacts } from '../facts.ts';
-import { truncatedListText } from '../reason.ts';
-import { terminatingClaimLosses, terminatingClaimWarnings } from '../volumes/deleted-claims.ts';
+import { truncatedListText, type Note } from '../reason.ts';
+import { terminatingClaimWarnings } from '../volumes/deleted-claims.ts';
 import type { RecoveredRollout } from './simulate-rollout.ts';
 import type { ClaimDeletion } from './simulated-claims.ts';
 
@@ -39,11 +40,11 @@ export interface ClaimForecast {
   readonly deletedClaims?: readonly DeletedClaim[];
   /** The PVCs that outlive the members which the change removes. */
   readonly keptClaims: readonly string[];
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
   /** Those of `notes` that report a loss of data. */
-  readonly losses: readonly string[];
+  readonly losses: readonly Concern[];
   /** Those of `notes` that a command prints before it makes the change. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Concern[];
 }
 
 /** A set creates a pod right after its PVCs, so a PVC that is not older than this came with it. */
@@ -68,7 +69,7 @@ export function forecastClaims(
   const losses = [
     ...lost.slice(0, NAMED_MAX).map((loss) => lossText(loss, snapshot.set, facts)),
     ...(lost.length > NAMED_MAX ? [`${lost.length - NAMED_MAX} more PVCs are deleted`] : []),
-  ];
+  ].map((text) => asLoss('pvc-deleted', text));
   const spare = others.filter(({ hasData }) => !hasData).map(({ name }) => name);
   const keptClaims = keptClaimsOf(snapshot, recovered, before);
   const warnings = [
@@ -91,7 +92,7 @@ export function forecastClaims(
         ? [`The PVCs of the removed pods are retained, with their data${named}.`]
         : []),
     ],
-    losses: [...terminatingClaimLosses(held, 'its pod', facts.volumes), ...losses],
+    losses: [...warnings.filter(isLoss), ...losses],
     warnings,
   };
 }
@@ -141,7 +142,7 @@ function keptClaimsOf(snapshot: Snapshot, { deletions }: RecoveredRollout, befor
 }
 
 /** Many databases refuse the data of a member that has left their cluster. */
-function returnsToOldData(snapshot: Snapshot, { steps, deletions }: RecoveredRollout): string[] {
+function returnsToOldData(snapshot: Snapshot, { steps, deletions }: RecoveredRollout): Concern[] {
   const deleted = new Set(deletions.flatMap(({ claim, isNew }) => (isNew ? [] : nameOf(claim))));
   return leftMembersWithClaims(snapshot).flatMap((ordinal) => {
     const pod = podNameOf(snapshot.set, ordinal);
@@ -156,7 +157,10 @@ function returnsToOldData(snapshot: Snapshot, { steps, deletions }: RecoveredRol
     const place = ['-n', namespaceOf(snapshot.set)];
     const ofClaims = quotedCommand('kubectl', 'delete', 'pvc', ...names, ...place, '--wait=false');
     const ofPod = quotedCommand('kubectl', 'delete', 'pod', pod, ...place, '--ignore-not-found');
-    return `warning: ${pod} has left the application's cluster (hooks.leave), and returns on its old data in PVC ${names.join(', ')}, which the application may refuse. If the other members have all the data, let it join as a new member: run ${ofClaims}, and then ${ofPod}`;
+    return asWarning(
+      'returns-to-old-data',
+      `${pod} has left the application's cluster (hooks.leave), and returns on its old data in PVC ${names.join(', ')}, which the application may refuse. If the other members have all the data, let it join as a new member: run ${ofClaims}, and then ${ofPod}`,
+    );
   });
 }
 
@@ -175,7 +179,9 @@ export function possibleLosses(
   const remote = (before ? remoteClaimsOf(before, isRemoved) : []).flatMap(({ context, names }) =>
     names.length > 0 ? `; cluster ${context} has ${truncatedListText(names)}` : [],
   );
-  const losses = mayDeleteClaims(wanted, before, own) ? [removal + remote.join('')] : [];
+  const losses = mayDeleteClaims(wanted, before, own)
+    ? [asLoss('pvc-deleted', removal + remote.join(''))]
+    : [];
   const isKept = (name: string) => {
     const ordinal = Number(memberClaimParts(name, wanted)?.ordinal);
     return before && ordinalState(before, ordinal) !== 'absent' && isRemoved(ordinal);
@@ -184,7 +190,7 @@ export function possibleLosses(
   return {
     keptClaims: losses.length > 0 ? [] : own.map(nameOf).filter(isKept),
     notes: [...warnings, ...losses],
-    losses: [...terminatingClaimLosses(own, 'its pod', volumes), ...losses],
+    losses: [...warnings.filter(isLoss), ...losses],
     warnings,
   };
 }

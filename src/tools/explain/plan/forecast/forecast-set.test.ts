@@ -4,6 +4,7 @@ import type { Pod, StatefulSet, StatefulSetSpec } from '../../../../core/api/gen
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
 import { withoutTemplate } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnyRollingUpdate } from '../../../../core/api/ordinal/any-set.ts';
+import { concernText } from '../../../../core/base/pure/concern.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { volumesWithClaims } from '../../../../statefulset/controller/plan/claims.ts';
 import { revisionData } from '../../../../statefulset/controller/plan/revisions.ts';
@@ -118,7 +119,7 @@ describe('forecast steps', () => {
     const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete' };
     const spec = { ordinals, persistentVolumeClaimRetentionPolicy } as never;
     const { losses } = forecast(set, spec, { claims: undefined });
-    expect(/PVC data-web-\d in shop is deleted/.test(losses.join())).toBe(warns);
+    expect(/PVC data-web-\d in shop is deleted/.test(losses.map(concernText).join())).toBe(warns);
   });
 
   it('include a surge member with maxSurge, so that all members stay available', () => {
@@ -474,7 +475,9 @@ describe('a set that cannot be forecast', () => {
 
   it('may lose a PVC that is terminating', () => {
     const metadata = { name: 'data-web-7', deletionTimestamp: formatTime(NOW_MS) };
-    expect(forecastOf(6000, 'Retain', [{ metadata }]).losses.join()).toContain('data-web-7');
+    expect(forecastOf(6000, 'Retain', [{ metadata }]).losses.map(concernText).join()).toContain(
+      'data-web-7',
+    );
   });
 });
 

@@ -6,6 +6,7 @@ import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { missingClaimWarnings } from '../../../../core/api/ordinal/stopped-claims.ts';
+import { asWarning } from '../../../../core/base/pure/concern.ts';
 import {
   isLeaderless,
   noLeaderMessage,
@@ -67,7 +68,9 @@ export function forecastSet(change: SetChange, read: ClusterFacts): SetForecast 
     ? forecastClaims(snapshot, withHeld, { before: live, facts })
     : possibleLosses({ before: live, wanted }, facts);
   const lacking = podsLackingVolumes({ set: next, pods: snapshot.pods });
-  const missing = live ? missingClaimWarnings(live, read.claims) : [];
+  const missing = (live ? missingClaimWarnings(live, read.claims) : []).map((text) =>
+    asWarning('missing-claim', text),
+  );
   return {
     ...base,
     ...claims,
@@ -80,10 +83,10 @@ export function forecastSet(change: SetChange, read: ClusterFacts): SetForecast 
         ? [noteOnStall(stall, { stored, next })]
         : notesOnChange({ live, wanted: stored, fields, facts, keepsPods: !stopsPods })),
       ...claims.notes,
-      ...missing.map((warning) => `warning: ${warning}`),
+      ...missing,
       ...(rollout.reachesEnd ? notesOnLeaving(snapshot, []) : []),
       ...notesOnBudgets(snapshot),
-      ...(isLeaderless(snapshot) ? [`warning: ${noLeaderMessage(next)}`] : []),
+      ...(isLeaderless(snapshot) ? [asWarning('no-leader', noLeaderMessage(next))] : []),
     ],
   };
 }

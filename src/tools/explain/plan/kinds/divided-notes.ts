@@ -20,15 +20,16 @@ import {
 import { claimNames, ordinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { parseOrdinals, rangeContaining } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { findLeaderElectionRole } from '../../../../core/workload/plan/api-election.ts';
 import { objectArguments } from '../command.ts';
-import { truncatedListText } from '../reason.ts';
+import { truncatedListText, type Note } from '../reason.ts';
 
 /**
  * The notes that `ordinal plan` prints for a multi-cluster set. It cannot forecast such a set,
  * because it cannot see the pods of other clusters.
  */
-export function notesOnDividedSet(live: AnySet | undefined, wanted: AnySet): string[] {
+export function notesOnDividedSet(live: AnySet | undefined, wanted: AnySet): Note[] {
   const { division, cluster } = live?.status ?? {};
   const notes = ['The set spans several clusters, so its steps and times cannot be forecast.'];
   if (!live) return notes;
@@ -65,14 +66,17 @@ export function notesOnDividedSet(live: AnySet | undefined, wanted: AnySet): str
 }
 
 /** OS-713. Only the spec and the fences of a copy follow its home. */
-export function warningsOnCopy(live: AnySet | undefined, wanted: AnySet): string[] {
+export function warningsOnCopy(live: AnySet | undefined, wanted: AnySet): Concern[] {
   const home = live && discardingHomeOf({ ...wanted, status: live.status });
   if (!home) return [];
   const followed = (set: AnySet) => [set.spec, annotatedFences(set)];
   return jsonEqual(followed(live), followed(wanted))
     ? []
     : [
-        `warning: this is a copy, so the home cluster ${home} will revert the change; make it there`,
+        asWarning(
+          'change-of-copy',
+          `this is a copy, so the home cluster ${home} will revert the change; make it there`,
+        ),
       ];
 }
 

@@ -3,6 +3,7 @@
 import type { Service } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isDividedSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { asWarning } from '../../../../core/base/pure/concern.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import {
@@ -53,7 +54,7 @@ export function notesOnSetService(set: AnySet, facts: ClusterFacts, waits: reado
   const isAffected = memberPodsOf(set, facts.pods).some(
     ({ status }) => status?.phase === 'Running',
   );
-  return missing && isAffected ? [`warning: ${missing.message}`] : [];
+  return missing && isAffected ? [asWarning('missing-service', missing.message)] : [];
 }
 
 function creationOf(service: string, set: AnySet): Command[] {

@@ -3,6 +3,7 @@ import { targetPortOf } from '../../../../cluster/controllers/endpointslice/plan
 import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type { Pod, Service, ServicePort } from '../../../../core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { owningWorkloadKeyOf } from '../pods/owning-workload.ts';
 import { truncatedListText } from '../reason.ts';
@@ -17,7 +18,7 @@ export function declaresTarget(port: ServicePort, pod: Pod): boolean {
 }
 
 /** `pods` are all that the Service selects. Those that declare the port may be down. */
-export function warningsOfMixedBackends(service: Service, pods: readonly Pod[]): string[] {
+export function warningsOfMixedBackends(service: Service, pods: readonly Pod[]): Concern[] {
   const { ports = [], publishNotReadyAddresses, clusterIP } = service.spec ?? {};
   const getsTraffic = (pod: Pod) =>
     !isTerminating(pod) && (publishNotReadyAddresses === true || isRunningReady(pod));
@@ -30,11 +31,12 @@ export function warningsOfMixedBackends(service: Service, pods: readonly Pod[]):
     const others = pods.filter((pod) => getsTraffic(pod) && !servers.has(workloadOf(pod)));
     if (declaring.length === 0 || others.length === 0) return [];
     const label = distinguishingLabel(declaring, others);
-    return (
-      `warning: connections to its port ${port.port} also go to ${truncatedListText([...new Set(others.map(workloadOf))])}, ` +
-      `whose pods do not declare the target port ${target}, unlike those of ${truncatedListText([...servers])}. ` +
-      'Declaring a port is optional, and it was not checked whether they listen on it. If they do not, ' +
-      `those connections are refused: add ${label ?? 'a label that only the servers have'} to the selector of the Service`
+    return asWarning(
+      'mixed-backends',
+      `connections to its port ${port.port} also go to ${truncatedListText([...new Set(others.map(workloadOf))])}, ` +
+        `whose pods do not declare the target port ${target}, unlike those of ${truncatedListText([...servers])}. ` +
+        'Declaring a port is optional, and it was not checked whether they listen on it. If they do not, ' +
+        `those connections are refused: add ${label ?? 'a label that only the servers have'} to the selector of the Service`,
     );
   });
 }

@@ -7,6 +7,7 @@ import {
 import type { Container, Deployment, Pod } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { asWarning } from '../../../../core/base/pure/concern.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { DerivedExplanation } from '../reason.ts';
 import { runsHostPrograms, warningsOfHostPrograms } from './host-programs.ts';
@@ -26,8 +27,10 @@ export function withNotesOnMachine(
 ): DerivedExplanation {
   const pods = podsWithoutImage(object, facts);
   const own = new Set([
-    ...warningsOfSharedFolders(object, facts),
-    ...warningsOfHostPrograms(pods, facts).map((text) => `warning: ${text}`),
+    ...[...new Set(warningsOfSharedFolders(object, facts))].map((text) =>
+      asWarning('shared-folder', text),
+    ),
+    ...warningsOfHostPrograms(pods, facts).map((text) => asWarning('image-not-used', text)),
     ...pods.filter(runsAsPlainProcesses).flatMap(notesOnPod),
   ]);
   return own.size === 0

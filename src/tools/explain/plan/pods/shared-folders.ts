@@ -15,7 +15,7 @@ export function warningsOfSharedFolders(object: KubernetesObject, facts: Cluster
   if (events.length === 0) return [];
   return podsBehind(object, facts).flatMap((pod) => {
     const event = newestWarning({ ...facts, events }, pod);
-    return event && !hasMountedAgain(pod, event) ? `warning: ${event.message}` : [];
+    return event && !hasMountedAgain(pod, event) ? (event.message ?? '') : [];
   });
 }
 

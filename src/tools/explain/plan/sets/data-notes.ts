@@ -9,16 +9,17 @@ import {
   unmountedClaimTemplates,
   unmountedText,
 } from '../../../../core/api/ordinal/unmounted-templates.ts';
+import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { pendingDeletions } from '../forecast/pending-deletions.ts';
-import { truncatedListText } from '../reason.ts';
+import { truncatedListText, type Note } from '../reason.ts';
 import { notesOnClaimEdits } from '../volumes/claim-edit-notes.ts';
 import { notesOnDataOutside } from '../volumes/data-outside.ts';
 import { snapshotOf } from './engine-view.ts';
 import { laterSet } from './planned-set.ts';
 
-export function notesOnData(set: AnySet, facts: ClusterFacts): string[] {
+export function notesOnData(set: AnySet, facts: ClusterFacts): Note[] {
   const running = setWithRunningSpec(set, facts);
   if (validationErrorsOf(running).length > 0) return [];
   const outside = notesOnDataOutside(memberPodsOf(set, facts.pods), facts);
@@ -27,16 +28,18 @@ export function notesOnData(set: AnySet, facts: ClusterFacts): string[] {
   return [
     ...notesOnClaimEdits(running, facts),
     ...notesOnDeletions(set, reportedStall(set) ? running : set, facts),
-    ...missingClaimWarnings(set, facts.claims).map((warning) => `warning: ${warning}`),
+    ...missingClaimWarnings(set, facts.claims).map((warning) =>
+      asWarning('missing-claim', warning),
+    ),
     ...outside,
-    ...(unmounted ? [`warning: ${unmountedText(unmounted)} ${advice}`] : []),
+    ...(unmounted ? [asWarning('unmounted-claim', `${unmountedText(unmounted)} ${advice}`)] : []),
   ];
 }
 
 /**
  * The correction of a stalled set is assumed to leave its size and its retention policy as stored.
  */
-function notesOnDeletions(set: AnySet, running: AnySet, facts: ClusterFacts): string[] {
+function notesOnDeletions(set: AnySet, running: AnySet, facts: ClusterFacts): Concern[] {
   if (!set.spec || !running.spec || isDividedSet(set)) return [];
   const { replicas, ordinals, persistentVolumeClaimRetentionPolicy } = set.spec;
   const spec = { ...running.spec, replicas, ordinals, persistentVolumeClaimRetentionPolicy };
@@ -48,6 +51,9 @@ function notesOnDeletions(set: AnySet, running: AnySet, facts: ClusterFacts): st
   const when =
     running !== set ? 'once the spec is corrected, ' : started ? 'after the start, ' : '';
   return [
-    `warning: ${when}the set deletes the PVC ${truncatedListText(names)} of a removed member; to keep that data, first set persistentVolumeClaimRetentionPolicy.whenScaled to Retain`,
+    asWarning(
+      'pvc-deleted',
+      `${when}the set deletes the PVC ${truncatedListText(names)} of a removed member; to keep that data, first set persistentVolumeClaimRetentionPolicy.whenScaled to Retain`,
+    ),
   ];
 }

@@ -1,6 +1,7 @@
 // PodDisruptionBudgets that select the same pods, or that take the place of a set's own (OS-333).
 import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../../../../core/api/meta/object.ts';
+import { asWarning } from '../../../../core/base/pure/concern.ts';
 import {
   budgetsSelectingPod,
   otherBudgets,
@@ -8,7 +9,7 @@ import {
 } from '../../../../statefulset/controller/plan/membership/other-budgets.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { kubectl } from '../command.ts';
-import { makeReason, type Reason } from '../reason.ts';
+import { makeReason, type Note, type Reason } from '../reason.ts';
 
 /**
  * Whether this is the second PDB that `ordinal move` creates on purpose to block drains. The move
@@ -47,12 +48,14 @@ export function explainOverlappingBudgets(
 }
 
 /** Notes on a set's PDBs, for `why` and `plan`. */
-export function notesOnBudgets(members: Pick<Snapshot, 'set' | 'pods' | 'budgets'>): string[] {
+export function notesOnBudgets(members: Pick<Snapshot, 'set' | 'pods' | 'budgets'>): Note[] {
   const budgets = members.budgets?.filter((budget) => !isOfMove(budget)) ?? [];
   const report = reportOnBudgets({ ...members, budgets });
   if (report?.reason === 'ProtectsQuorum') return [report.message];
   if (report?.reason === 'ProtectsLess') {
-    return [`warning: ${report.message}. Make that budget stricter, or delete it.`];
+    return [
+      asWarning('weaker-budget', `${report.message}. Make that budget stricter, or delete it.`),
+    ];
   }
   return notesOnOverlap(members.pods, otherBudgets({ ...members, budgets }));
 }
@@ -60,10 +63,12 @@ export function notesOnBudgets(members: Pick<Snapshot, 'set' | 'pods' | 'budgets
 export function notesOnOverlap(
   pods: readonly Pod[],
   budgets: readonly PodDisruptionBudget[],
-): string[] {
+): Note[] {
   const pod =
     budgets.length > 1 && pods.find((candidate) => overlapOn(candidate, budgets).length > 0);
   if (!pod) return [];
   const text = overlapText(overlapOn(pod, budgets), nameOf(pod));
-  return [`warning: ${text}, so a node drain fails. Keep only one of them.`];
+  return [
+    asWarning('overlapping-budgets', `${text}, so a node drain fails. Keep only one of them.`),
+  ];
 }

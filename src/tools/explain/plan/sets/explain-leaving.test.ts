@@ -14,6 +14,7 @@ import {
   claimTemplate,
   storedClaim,
 } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
+import { noteText } from '../../published.ts';
 import { buildFacts, commandsFor, memberOf, withObservedStatus } from '../facts.fixture.ts';
 import { forecastSet } from '../forecast/forecast-set.ts';
 import { explainEviction } from '../pods/explain-node.ts';
@@ -68,7 +69,7 @@ it("OS-308: plan reports that restoring replicas does not cancel a member's leav
   expect(rollout.stuck[0]?.commands[0]?.args).toContain('apps.ordinal.dev/cancel-leave=true');
   const running = forecast({ [LEAVING_ANNOTATION]: 'true' });
   expect(running.rollout.newClaims).toEqual(['data-web-2']);
-  expect(running.notes.join()).toMatch(
+  expect(running.notes.map(noteText).join()).toMatch(
     /web-2: it is still leaving.*data-web-2 is deleted.*cancel-leave=true/,
   );
 });
@@ -80,7 +81,7 @@ it('OS-308: plan warns of the deletion also if the leaving member has lost its p
   const facts = buildFacts({ pods: pods.slice(0, 2), claims, revisions: undefined });
   const forecast = (spec: Partial<AnySetSpec>) =>
     forecastSet({ live, wanted: setOf({ ...LEAVES, ...spec }) }, facts);
-  expect(forecast({}).notes.join()).toMatch(/that data is deleted, unless .* Retain/);
+  expect(forecast({}).notes.map(noteText).join()).toMatch(/that data is deleted, unless .* Retain/);
   const retained = forecast({ persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } });
   expect(retained.rollout.newClaims).toEqual([]);
 });
@@ -142,8 +143,12 @@ it.each([
   (spec, budgets, note) => {
     const set = setOf(spec);
     const facts = buildFacts({ pods: [0, 1, 2].map((ordinal) => memberOf(set, ordinal)), budgets });
-    expect(explainSet(set, facts).notes?.join()).toMatch(note);
-    expect(forecastSet({ live: setOf({}), wanted: set }, facts).notes.join()).toMatch(note);
+    expect(explainSet(set, facts).notes?.map(noteText).join()).toMatch(note);
+    expect(
+      forecastSet({ live: setOf({}), wanted: set }, facts)
+        .notes.map(noteText)
+        .join(),
+    ).toMatch(note);
   },
 );
 

@@ -9,6 +9,7 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import { buildRevision } from '../../../../statefulset/controller/plan/revisions.ts';
 import { buildOrdinalSet } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
+import { noteText } from '../../published.ts';
 import {
   buildFacts,
   commandsFor,
@@ -107,7 +108,7 @@ it('OS-339: why reports the condition NoLeader, and plan warns of a selector tha
     waits: [{ reason: 'NoLeader' }],
   });
   const notesWith = (role: string) =>
-    forecastSet({ live: set, wanted: set }, factsWith(role)).notes;
+    forecastSet({ live: set, wanted: set }, factsWith(role)).notes.map(noteText);
   expect(notesWith('master')).toEqual([expect.stringContaining('(role=primary)')]);
   expect(notesWith('primary')).toEqual([]);
 });

@@ -4,6 +4,7 @@ import { LEAVING_ANNOTATION } from '../../../../core/api/ordinal/hook-marks.ts';
 import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
+import { noteText } from '../../published.ts';
 import {
   buildFacts,
   commandsFor,
@@ -283,7 +284,7 @@ it('a claim template that no container mounts gets a warning', () => {
     const template = { ...web.spec!.template, spec: { containers: [{ name: 'c', volumeMounts }] } };
     const volumeClaimTemplates = [{ metadata: { name: 'data' } }];
     const set = { ...web, spec: { ...web.spec!, template, volumeClaimTemplates } };
-    return explainSet(set, buildFacts()).notes;
+    return explainSet(set, buildFacts()).notes?.map(noteText);
   };
   expect(notesOf([])).toEqual([
     expect.stringContaining('No container mounts the claim template data'),

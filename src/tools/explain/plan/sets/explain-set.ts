@@ -37,6 +37,7 @@ import {
   severityOf,
   type DerivedExplanation,
   type MemberReport,
+  type Note,
   type Reason,
 } from '../reason.ts';
 import { notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
@@ -148,7 +149,7 @@ function explainMembers(set: AnySet, facts: ClusterFacts): ExplainedSet {
   const move = explainMove(set);
   // The note advises a rollback, which in that deadlock may return to the template that crashes.
   const failure = deadlock.length > 0 ? [] : notesOnFailure(set, facts);
-  const notes = [...failure, ...peers.notes, ...notesOnReleased(set, facts)];
+  const notes: Note[] = [...failure, ...peers.notes, ...notesOnReleased(set, facts)];
   notes.push(...notesOnLeaving(snapshot, decided.waits), ...notesOnBudgets(snapshot));
   const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : []), ...peers.waits];
   return {

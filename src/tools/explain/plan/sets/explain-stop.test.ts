@@ -8,6 +8,7 @@ import {
   persistentVolumeClaims,
   pods,
 } from '../../../../core/api/resources.ts';
+import { concernText } from '../../../../core/base/pure/concern.ts';
 import { claimTemplate } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../../../../statefulset/controller/set-kind.ts';
@@ -15,6 +16,7 @@ import {
   namespace,
   useController,
 } from '../../../../statefulset/controller/testing/controller-test-kit.ts';
+import { noteText } from '../../published.ts';
 import { buildFacts } from '../facts.fixture.ts';
 import { neededObjectKey } from '../facts.ts';
 import { forecastSet } from '../forecast/forecast-set.ts';
@@ -60,7 +62,7 @@ const facts = () =>
     revisions: kit.api.list(controllerRevisions, namespace),
   });
 
-const notesOfWhy = () => explainSet(kind.read(kit.set()), facts()).notes?.join('\n');
+const notesOfWhy = () => explainSet(kind.read(kit.set()), facts()).notes?.map(noteText).join('\n');
 
 function forecastStart(exists = new Map<string, boolean>()) {
   const set = kind.read(kit.set());
@@ -84,7 +86,7 @@ it('warns of a missing PVC, but not of one that only a waiting edit needs', asyn
   await kit.converge();
   const warning = 'PVC data-web-1 of the stopped OrdinalSet web is missing';
   expect(notesOfWhy()).toContain(warning);
-  expect(forecastStart().warnings).toEqual([expect.stringContaining(warning)]);
+  expect(forecastStart().warnings.map(concernText)).toEqual([expect.stringContaining(warning)]);
 });
 
 it('remembers a rollout that was broken before the stop, and expects it to fail again', async () => {

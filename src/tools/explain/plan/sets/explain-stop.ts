@@ -5,11 +5,12 @@ import { podNameOf } from '../../../../core/api/ordinal/members.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { missingClaimWarnings } from '../../../../core/api/ordinal/stopped-claims.ts';
 import { quoted } from '../../../../core/base/pure/command.ts';
+import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { recordedFailure } from '../../../../core/workload/plan/revision-data.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { earlierMembers } from '../../../../statefulset/controller/plan/stop/stop-record.ts';
 import { patchCommand } from '../command.ts';
-import { makeReason, truncatedListText, type Reason } from '../reason.ts';
+import { makeReason, truncatedListText, type Note, type Reason } from '../reason.ts';
 import { editedObjectOf } from './edited-object.ts';
 import { heldFields } from './held-fields.ts';
 
@@ -25,7 +26,7 @@ export function explainStop({ set }: Snapshot): Reason[] {
   return [makeReason('Starting', { message, opens: 'wait for those members', byItself: true })];
 }
 
-export function notesOnStop(snapshot: Snapshot): string[] {
+export function notesOnStop(snapshot: Snapshot): Note[] {
   const { set } = snapshot;
   if (!isStopped(set)) return [];
   const start = patchCommand(editedObjectOf(set), { spec: { stopped: false } });
@@ -41,7 +42,7 @@ export function notesOnStop(snapshot: Snapshot): string[] {
 }
 
 /** The members return with the revisions that they had, also with one that did not work. */
-function notesOnUnfinishedRollout(snapshot: Snapshot): string[] {
+function notesOnUnfinishedRollout(snapshot: Snapshot): Concern[] {
   const { set, revisions } = snapshot;
   if (!set.status?.stop || set.status.stop.wereReady) return [];
   const ofMembers = [...earlierMembers(snapshot).revisions];
@@ -61,7 +62,10 @@ function notesOnUnfinishedRollout(snapshot: Snapshot): string[] {
       ? 'if that template is at fault, correct it before you start the set'
       : 'the edit that waits replaces it after the start';
   return [
-    `warning: ${state}. The start brings back the revision ${nameOf(revision)} in ${pods}; ${remedy}`,
+    asWarning(
+      'start-restores-revision',
+      `${state}. The start brings back the revision ${nameOf(revision)} in ${pods}; ${remedy}`,
+    ),
   ];
 }
 

@@ -3,6 +3,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { LABEL } from '../../../../core/api/ordinal/claim-fields.ts';
 import { buildSet } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
+import { noteText } from '../../published.ts';
 import { buildFacts, warningAbout } from '../facts.fixture.ts';
 import {
   notesOnAttributesClasses,
@@ -54,7 +55,7 @@ test('plan warns of a label that the API server would reject', () => {
     kind: 'OrdinalSet',
     status: { replicas: 1, observedGeneration: 1, claimEdits },
   };
-  expect(notesOnClaimTemplateChange(set, buildFacts({ claims: [claimOf({})] }))).toEqual([
-    expect.stringMatching(/^warning: the label team is invalid/),
-  ]);
+  expect(
+    notesOnClaimTemplateChange(set, buildFacts({ claims: [claimOf({})] })).map(noteText),
+  ).toEqual([expect.stringMatching(/^warning: the label team is invalid/)]);
 });

@@ -15,6 +15,7 @@ import {
   STORAGE_CLASS,
 } from '../../../../core/api/ordinal/claim-fields.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { asWarning } from '../../../../core/base/pure/concern.ts';
 import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
 import {
   claimEditsOf,
@@ -25,7 +26,7 @@ import {
   claimWritesOf,
 } from '../../../../statefulset/controller/plan/volumes/claim-writes.ts';
 import { claimsOfSet, findNamed, newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
-import { truncatedListText } from '../reason.ts';
+import { truncatedListText, type Note } from '../reason.ts';
 
 /** One edited field, and the PVCs that lack the same value of it. */
 interface Lack {
@@ -35,10 +36,13 @@ interface Lack {
 }
 
 /** For `plan`. `set` has the new spec and generation, and the status of the existing set. */
-export function notesOnClaimTemplateChange(set: AnySet, facts: ClusterFacts): string[] {
+export function notesOnClaimTemplateChange(set: AnySet, facts: ClusterFacts): Note[] {
   return lacksOf(set, editsOf(set, facts)).map((lack) => {
     if (isInvalidLabel(lack))
-      return `warning: ${fieldText(lack)} is invalid, so the API server rejects it for ${claimsText(lack.claims)}, and no new member can get a PVC`;
+      return asWarning(
+        'invalid-claim-label',
+        `${fieldText(lack)} is invalid, so the API server rejects it for ${claimsText(lack.claims)}, and no new member can get a PVC`,
+      );
     return isPassedOn(lack.field, lack.value)
       ? `${fieldText(lack)} is set on ${claimsText(lack.claims)}, without a restart`
       : unreachedText(set, lack);

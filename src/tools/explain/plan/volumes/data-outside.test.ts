@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
+import { concernText } from '../../../../core/base/pure/concern.ts';
 import { dataOutsidePvc } from '../../../catalog/plan/data/data-outside.ts';
 import { serverOf } from '../../../catalog/plan/data/servers.fixture.ts';
 import type { ClusterFacts } from '../facts.ts';
@@ -17,7 +18,7 @@ function notesOn(...statuses: object[]): string[] {
   );
   const dataOutside = pods.map((pod) => ({ pod, outside, isAccepted: false }));
   const facts: Partial<ClusterFacts> = { dataOutside };
-  return notesOnDataOutside(pods, facts as ClusterFacts);
+  return notesOnDataOutside(pods, facts as ClusterFacts).map(concernText);
 }
 
 test('a server that does not run is asked for no query and no dump', () => {

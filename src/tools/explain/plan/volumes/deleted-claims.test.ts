@@ -23,10 +23,12 @@ const volumeOf = (namespace: string) =>
 test('a deleted PVC that is still in use gets a data loss warning, unless its volume is retained', () => {
   const deleted = [claimOf('Bound', { deletionTimestamp: secondsAgo(5) })];
   expect(terminatingClaimWarnings([claimOf('Bound')], 'db-0')).toEqual([]);
-  expect(terminatingClaimWarnings(deleted, 'db-0')[0]).toContain('stops db-0. Its data is deleted');
-  expect(terminatingClaimWarnings(deleted, 'db-0', [volumeOf('shop')])[0]).toContain(
-    'old is retained',
-  );
+  expect(terminatingClaimWarnings(deleted, 'db-0')).toMatchObject([
+    { severity: 'loss', message: expect.stringContaining('stops db-0. Its data is deleted') },
+  ]);
+  expect(terminatingClaimWarnings(deleted, 'db-0', [volumeOf('shop')])).toMatchObject([
+    { severity: 'warning', message: expect.stringContaining('old is retained') },
+  ]);
 });
 
 test('the advice to reassign a Released volume first moves the new PVC aside, so that its data is kept', () => {

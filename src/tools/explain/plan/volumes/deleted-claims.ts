@@ -3,34 +3,28 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
+import { asLoss, asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { OLD_VOLUME_ANNOTATION } from '../../../../statefulset/controller/plan/claims.ts';
 import type { ClusterFacts } from '../facts.ts';
 
-/** Warns about terminating PVCs, which disappear as soon as the change stops `pods`. */
+/** Terminating PVCs disappear as soon as the change stops `pods`. That is a loss, unless their volumes are retained. */
 export function terminatingClaimWarnings(
   claims: readonly PersistentVolumeClaim[],
   pods: string,
   volumes: ClusterFacts['volumes'] = [],
-): string[] {
+): Concern[] {
   return claims.filter(isTerminating).map((claim) => {
     const name = claim.spec?.volumeName ?? '';
     const fate = isRetained(claim, volumes)
       ? `Its volume ${name} is retained, but no new pod gets it until you run ${quotedCommand('ordinal', 'reassign', `pv/${name}`, '--to', nameOf(claim), '-n', namespaceOf(claim))}`
       : `Its data is deleted with it, unless you first set the reclaim policy of PersistentVolume ${name} to Retain`;
-    return `warning: PVC ${nameOf(claim)} is being deleted, and exists only until this change stops ${pods}. ${fate}.`;
+    const concernOf = isRetained(claim, volumes) ? asWarning : asLoss;
+    return concernOf(
+      'claim-being-deleted',
+      `PVC ${nameOf(claim)} is being deleted, and exists only until this change stops ${pods}. ${fate}.`,
+    );
   });
 }
-
-/** Those of `terminatingClaimWarnings` whose volumes are deleted with their PVCs. */
-export const terminatingClaimLosses: typeof terminatingClaimWarnings = (
-  claims,
-  pods,
-  volumes = [],
-) =>
-  terminatingClaimWarnings(
-    claims.filter((claim) => !isRetained(claim, volumes)),
-    pods,
-  );
 
 export const isRetained = (
   { spec }: PersistentVolumeClaim,

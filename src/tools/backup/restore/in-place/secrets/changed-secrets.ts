@@ -10,6 +10,7 @@ import {
 } from '../../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../../../core/api/meta/status-error.ts';
 import { secrets } from '../../../../../core/api/resources.ts';
+import { warningOf } from '../../../../../core/base/pure/warning.ts';
 import type { OpenCluster } from '../../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../../core/volume-copy/operation-context.ts';
 import { isHelmRecord } from '../../../objects/helm-release.ts';
@@ -61,12 +62,18 @@ export async function warnOfSecrets(
   const target = decision?.isPromotion ? 'the original' : 'the copy';
   if (isCopy && absent.size > 0)
     warn(
-      `warning: ${target} lacks ${source}'s Secret ${[...absent].join(', ')}, whose passwords or keys the data may expect`,
+      ...warningOf(
+        'missing-secret',
+        `${target} lacks ${source}'s Secret ${[...absent].join(', ')}, whose passwords or keys the data may expect`,
+      ),
     );
   if (changed.size === 0) return;
   if (isCopy)
     return warn(
-      `warning: Secret ${[...changed].join(', ')} of ${target} differs from ${source}'s and stays as it is, but the data may expect ${source}'s passwords or keys; until you set ${target}'s in its database, its clients and replicas may be unable to log in`,
+      ...warningOf(
+        'changed-secret',
+        `Secret ${[...changed].join(', ')} of ${target} differs from ${source}'s and stays as it is, but the data may expect ${source}'s passwords or keys; until you set ${target}'s in its database, its clients and replicas may be unable to log in`,
+      ),
     );
   warn(changedSecretsWarning([...changed]));
 }
@@ -81,7 +88,10 @@ function warnOfOtherKeys(
   );
   if (keys.length > 0)
     warn(
-      `warning: these keys of Secret ${nameOf(live)} differ from the backup and stay as they are, because the database does not read them as passwords: ${keys.join(', ')}`,
-      'Check whether one of them contains the present password, or is a key that the restored data needs',
+      ...warningOf(
+        'changed-keys',
+        `these keys of Secret ${nameOf(live)} differ from the backup and stay as they are, because the database does not read them as passwords: ${keys.join(', ')}`,
+        'Check whether one of them contains the present password, or is a key that the restored data needs',
+      ),
     );
 }

@@ -11,7 +11,7 @@ import {
 } from '../../../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../../../core/api/ordinal/any-set.ts';
 import { commandOf, quoted } from '../../../../../core/base/pure/command.ts';
-import type { Warning } from '../../../../../core/base/pure/warning.ts';
+import { warningOf, type Warning } from '../../../../../core/base/pure/warning.ts';
 import { abbreviatedList } from '../../../../../core/volume-copy/plan/tar-messages.ts';
 import { isTemporaryObject } from '../../../objects/stored-objects.ts';
 import { usedKeys } from '../../plan/password-keys.ts';
@@ -52,10 +52,11 @@ export function outdatedPodsWarning(readers: Readers): Warning | undefined {
       ? [`delete and recreate pod ${standalone.join(', ')}, which no controller owns`]
       : []),
   ];
-  return [
-    `warning: these running pods have the other password from Secret ${nameOf(secret)} until they restart: ${abbreviatedList(pods.map(nameOf))}`,
+  return warningOf(
+    'outdated-password',
+    `these running pods have the other password from Secret ${nameOf(secret)} until they restart: ${abbreviatedList(pods.map(nameOf))}`,
     `After the restore, ${steps.join(', and ')}`,
-  ];
+  );
 }
 
 const owns = (workload: KubernetesObject, pod: Pod) =>
