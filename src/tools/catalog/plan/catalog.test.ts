@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CATALOG, DATABASE_OF_WORKLOAD, catalogEntryOf, PROTOCOLS } from './catalog.ts';
+import { CLUSTERING_PROGRAMS } from './clustering-programs.ts';
 import { imageFamilyOf } from './families.ts';
 import { LOGGED_CAUSES } from './log-signs.ts';
 import { versionOf } from './versions.ts';
@@ -11,6 +12,12 @@ test('each database file is registered in the catalog under its file name', () =
     readdirSync(new URL(one, import.meta.url)),
   );
   expect(CATALOG.map(({ name }) => `${name.toLowerCase()}.ts`).sort()).toEqual(files.sort());
+});
+
+test('each clustering program is in its list', () => {
+  expect(CLUSTERING_PROGRAMS).toHaveLength(
+    readdirSync(new URL('clustering', import.meta.url)).length,
+  );
 });
 
 test("each check workload has its database's protocol, and each fork refers to databases in the catalog", () => {

@@ -1,6 +1,8 @@
 // What the catalog can know about a database. An entry is data, without logic.
 import type { HttpWorkload } from './http-workload.ts';
 import type { Operator } from './operator.ts';
+import type { PeerFacts } from './peers.ts';
+import type { VendorVolume } from './vendor-volumes.ts';
 import type { WorkloadName } from './workload-names.ts';
 
 export interface Database {
@@ -18,6 +20,17 @@ export interface Database {
   readonly official?: RegExp;
   /** Matches a command that starts the server, if that of its protocol does not. */
   readonly command?: RegExp;
+  /** Matches the names of its client programs, unless they end in `-cli`, `-client` or `-backup`. */
+  readonly clients?: RegExp;
+  /** Matches a command that starts a server which stores none of its data, such as a router. */
+  readonly otherRole?: RegExp;
+  /** Matches the programs and images that export its data. */
+  readonly dumpedBy?: RegExp;
+  readonly peers: PeerFacts;
+  /** A `log` is that of a message broker, whose members have copies of each other's data. */
+  readonly category?: 'cache' | 'log';
+  /** It never overwrites a file, as in an object store, so a copy needs no stop. */
+  readonly writesFilesOnce?: true;
   readonly versions?: VersionRules;
   readonly files?: DataFileLayout;
   readonly backends?: StorageBackends;
@@ -135,8 +148,9 @@ export interface DataFileLayout {
   readonly directories?: Partial<Record<ImageFamily, PathByVersion>>;
   /** For each of the `directories`, the repository on GitHub and the file that show it. */
   readonly sources?: Partial<Record<ImageFamily, readonly [repository: string, file: string]>>;
-  /** The volume that the official image declares for the data files. See also vendor-volumes.ts. */
+  /** The volume that the official image declares for the data files. */
   readonly volume?: PathByVersion;
+  readonly vendorVolumes?: readonly VendorVolume[];
   /** The official image does not start as root, so it cannot take over a directory of root. */
   readonly startsAsUser?: true;
   /** The other volumes that it declares for data. */
@@ -256,6 +270,8 @@ export interface Protocol {
   readonly ports: readonly [number, ...number[]];
   /** Unrelated programs use the same port, so it does not identify a server. */
   readonly hasCommonPort?: true;
+  /** Every command takes an unknown image with this port for a server, and not only `check`. */
+  readonly isKnownByPort?: true;
   readonly portName: RegExp;
   /** Matches a command that starts a server. */
   readonly command?: RegExp;

@@ -1,7 +1,7 @@
 // Identifies the vendor of a database image, and the directory and owner of its data files.
+import { CLUSTERING_PROGRAMS } from './clustering-programs.ts';
 import type { Database, ImageFamily } from './database.ts';
 import { parseImage } from './image.ts';
-import { VENDOR_VOLUMES } from './vendor-volumes.ts';
 import { floatingTagOf, versionOf } from './versions.ts';
 
 /**
@@ -27,8 +27,9 @@ export function imageFamilyOf(
   const { owner, name, tag } = parseImage(image);
   const [family] = FAMILIES.find(([, pattern]) => pattern.test(`${owner}/${name}:${tag}`)) ?? [];
   const isOfficial = ['library', name].includes(owner) || official?.test(`${owner}/${name}`);
-  // An image that somebody has built has no owner either. Patroni chooses its own directory.
-  return family ?? (isOfficial && !name.includes('patroni') ? 'official' : undefined);
+  // An image that somebody has built has no owner either. A manager chooses its own directory.
+  const isManaged = CLUSTERING_PROGRAMS.some((one) => one.managesServer && one.image?.test(name));
+  return family ?? (isOfficial && !isManaged ? 'official' : undefined);
 }
 
 /** Where the files are unless a setting moves them. */
@@ -47,7 +48,7 @@ export function imageVolumesOf(image: string | undefined, database: Database): s
   const family = imageFamilyOf(image, database);
   if (family !== 'official') {
     const { name } = parseImage(image);
-    return VENDOR_VOLUMES.flatMap((volume) =>
+    return (database.files?.vendorVolumes ?? []).flatMap((volume) =>
       volume.family === family && volume.image.test(name) ? volume.path : [],
     );
   }

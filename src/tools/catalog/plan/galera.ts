@@ -4,15 +4,8 @@ import { commandOf, type Command } from '../../../core/base/pure/command.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import { serversOfPod } from './data/servers.ts';
 import { containersOn, mountsOf, type Workload } from './data/workload.ts';
-import { GALERA_SETTING } from './databases/mysql.ts';
-import { imageNameOf } from './image.ts';
 
 export const GALERA_STATE_FILE = 'grastate.dat';
-
-/** `settings` are the commands, variables and files of the pods. */
-export const runsGalera = ({ pod }: Workload, settings: string) =>
-  (GALERA_SETTING.test(settings) && !/wsrep[-_]on\W{1,5}(off|0|false)\b/i.test(settings)) ||
-  serversOfPod(pod).some(({ container }) => /galera|xtradb-cluster/.test(imageNameOf(container)));
 
 /** `seqno` is -1 if the file was read while the server ran, or after a crash. */
 export const parseGaleraState = (text: string) => ({

@@ -36,6 +36,9 @@ export const COMPANION_NAME_PATTERN = anyWord(
     'reloader sidecar agent init curator manager mirror-?maker2? cruise-control',
 );
 
+export const isCompanionName = (name = '') =>
+  COMPANION_NAME_PATTERN.test(name) || PROXY_NAME_PATTERN.test(name);
+
 /**
  * Words that mark a program other than the server when they occur in an image name. In a container
  * name, they only describe the server's role.

@@ -8,6 +8,7 @@ import { asWarning, type Concern } from '../../../core/base/pure/concern.ts';
 import { type Client } from '../../../core/client/client.ts';
 import { listPods } from '../../../core/client/list-pods.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { GALERA } from '../../catalog/plan/clustering/galera.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { MYSQL } from '../../catalog/plan/databases/mysql.ts';
 import {
@@ -15,7 +16,6 @@ import {
   GALERA_STATE_FILE,
   NEW_CLUSTER_OPTION,
   parseGaleraState,
-  runsGalera,
 } from '../../catalog/plan/galera.ts';
 import { databasesOfSet } from '../../members/plan/databases-of-set.ts';
 import { memberSettingsOf } from '../../members/plan/member-settings.ts';
@@ -31,8 +31,8 @@ export async function checkBootstrap(
   const { object: set, claims } = restored;
   if (!isSet(set)) return [];
   if (!databasesOfSet(set).some(({ protocol }) => protocol === MYSQL.protocol)) return [];
-  const { used } = memberSettingsOf(set, await readSettingObjects(client, set));
-  if (!runsGalera(podWorkloadOf(set), used)) return [];
+  const { programs } = memberSettingsOf(set, await readSettingObjects(client, set));
+  if (!programs.includes(GALERA)) return [];
   const pods = await listPods(client, namespaceOf(set));
   const ready = pods.filter((pod) => isControlledBy(pod, set) && isUp(pod)).map(nameOf);
   const stopped = claims.map((claim) => podOf(claim, set));

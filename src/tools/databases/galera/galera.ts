@@ -1,7 +1,6 @@
 // The steps for a Galera cluster of MariaDB or MySQL.
 import { nameOf, titleOf } from '../../../core/api/meta/object.ts';
-import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
-import { runsGalera } from '../../catalog/plan/galera.ts';
+import { GALERA } from '../../catalog/plan/clustering/galera.ts';
 import { memberSettingsOf } from '../../members/plan/member-settings.ts';
 import { namesOwnService } from '../copying.ts';
 import type { DatabaseSteps } from '../steps.ts';
@@ -12,9 +11,9 @@ export const GALERA_STEPS: DatabaseSteps = {
   // Even a single member joins whatever its settings name.
   tieToOriginal(set, { copy, stored }, { hasSeveral }) {
     if (hasSeveral || nameOf(set) === nameOf(copy)) return undefined;
-    const { used } = memberSettingsOf(set, stored);
+    const { used, programs } = memberSettingsOf(set, stored);
     const namesItself = used.includes(`${nameOf(set)}-`) || namesOwnService(used, set);
-    if (!namesItself || !runsGalera(podWorkloadOf(set), used)) return undefined;
+    if (!namesItself || !programs.includes(GALERA)) return undefined;
     return `${titleOf(set)} runs Galera, and its settings have the name of the original's member`;
   },
 };

@@ -7,8 +7,10 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { commandOf, quoted } from '../../../core/base/pure/command.ts';
 import { type Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
-import { runsPatroni } from '../../members/plan/patroni.ts';
+import { PATRONI } from '../../catalog/plan/clustering/patroni.ts';
+import { memberSettingsOf } from '../../members/plan/member-settings.ts';
 import { coordinationRecords } from '../../members/read-coordination-records.ts';
+import { readSettingObjects } from '../../members/setting-objects.ts';
 import { kubectl, patchCommand } from '../object-commands.ts';
 import { type RefreshedSet } from '../steps.ts';
 import { isConfigurationRecord, WITHOUT_DATABASE } from './patroni-records.ts';
@@ -18,7 +20,9 @@ export async function checkPatroni(
   client: Client,
   { live, again, isOfOneClaim }: RefreshedSet,
 ): Promise<void> {
-  if (!runsPatroni(live) || isOfOneClaim || runningOrdinalsOf(live).length === 0) return;
+  if (isOfOneClaim || runningOrdinalsOf(live).length === 0) return;
+  const { programs } = memberSettingsOf(live, await readSettingObjects(client, live));
+  if (!programs.includes(PATRONI)) return;
   if ((await coordinationRecords(client, [live])).some(isConfigurationRecord)) return;
   const labels = Object.entries(live.spec?.selector.matchLabels ?? {});
   const namespace = namespaceOf(live);

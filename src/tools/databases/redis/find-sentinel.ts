@@ -8,9 +8,13 @@ import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
 import { watcherOfPrimary } from '../../members/plan/companions.ts';
-import { runsRedis } from '../../members/plan/databases-of-set.ts';
 import { memberSettingsOf } from '../../members/plan/member-settings.ts';
-import { looksLikeSentinel, watcherOf, type Watcher } from '../../members/plan/sentinels.ts';
+import {
+  runsRedis,
+  looksLikeSentinel,
+  watcherOf,
+  type Watcher,
+} from '../../members/plan/sentinels.ts';
 import { servicesAmong } from '../../members/plan/service-hosts.ts';
 import { readSettingObjects } from '../../members/setting-objects.ts';
 import { type Surroundings } from '../steps.ts';

@@ -3,12 +3,17 @@
 import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { titleOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { SENTINEL } from '../../catalog/plan/peers.ts';
-import { databasesOfSet, runsRedis } from '../../members/plan/databases-of-set.ts';
+import { SENTINEL } from '../../catalog/plan/clustering/sentinel.ts';
+import { databasesOfSet } from '../../members/plan/databases-of-set.ts';
 import { namesServiceIn, namesSet } from '../../members/plan/member-addresses.ts';
 import { memberSettingsOf } from '../../members/plan/member-settings.ts';
 import { isKeptOnPvc, membershipOf } from '../../members/plan/membership.ts';
-import { primariesIn, sentinelSettingsOf, watcherOf } from '../../members/plan/sentinels.ts';
+import {
+  runsRedis,
+  primariesIn,
+  sentinelSettingsOf,
+  watcherOf,
+} from '../../members/plan/sentinels.ts';
 import { serviceHostsIn, servicesOf } from '../../members/plan/service-hosts.ts';
 import { keepsShortNames, type Copying } from '../copying.ts';
 
@@ -83,7 +88,7 @@ function hasNamespace(given: string, { set, stored, group }: Question): boolean 
 function storesOriginal(sentinel: KubernetesObject, question: Question): boolean {
   const { stored } = question;
   const settings = sentinelSettingsOf(sentinel, stored)!;
-  if (!isKeptOnPvc(sentinel, SENTINEL, settings)) return false;
+  if (!isKeptOnPvc(sentinel, SENTINEL.peers.stored, settings)) return false;
   const primaries = primariesIn(settings);
   if (primaries.length > 0 && primaries.every(isLoopback)) return false;
   const isShort = isSet(sentinel) && membershipOf(sentinel, stored).addresses?.form === 'short';

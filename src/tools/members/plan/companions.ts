@@ -3,17 +3,20 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/members.ts';
+import { PEER_FACTS } from '../../catalog/plan/clustering-programs.ts';
+import { SENTINEL } from '../../catalog/plan/clustering/sentinel.ts';
 import { serversOfPod } from '../../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
-import { databasesOfSet, STARTS_REDIS } from './databases-of-set.ts';
+import { databasesOfSet } from './databases-of-set.ts';
 import { namesSet } from './member-addresses.ts';
 import { memberSettingsOf } from './member-settings.ts';
 import { sentinelSettingsOf, watcherOf, type Watcher } from './sentinels.ts';
 
-/** The arbiters of MongoDB and Galera, and the witness of repmgr. */
-const ARBITER_SETTING = /REPLICA_SET_MODE=arbiter|\bgarbd\b|REPMGR_NODE_TYPE=witness/;
-const REPLICA_SETTING =
-  /\b(replicaof|slaveof|pg_basebackup|primary_conninfo)\b|(MASTER|PRIMARY|SOURCE)_HOST\b/i;
+const isArbiterSetting = (settings: string) =>
+  PEER_FACTS.some(({ arbiterSetting }) => arbiterSetting?.test(settings));
+const isReplicaSetting = (settings: string) =>
+  /(MASTER|PRIMARY|SOURCE)_HOST\b/i.test(settings) ||
+  PEER_FACTS.some(({ replicaSetting }) => replicaSetting?.test(settings));
 
 /** Undefined unless the members only vote on, or watch over, the members of another workload. */
 export function voterRoleOf(
@@ -23,15 +26,14 @@ export function voterRoleOf(
   if (runsOnlySentinel(set, objects)) return 'Sentinels';
   const databases = databasesOfSet(set);
   const words = [nameOf(set), podWorkloadOf(set).labels['app.kubernetes.io/component']].join();
-  // A mongod learns only from the replica set's configuration that it is an arbiter.
-  const isNamedSo = databases.some(({ name }) => name === 'MongoDB') && /\barbiter\b/.test(words);
-  const isArbiter = isNamedSo || ARBITER_SETTING.test(memberSettingsOf(set, objects).used);
+  const isNamedSo = databases.some(({ peers }) => peers.arbiterName?.test(words));
+  const isArbiter = isNamedSo || isArbiterSetting(memberSettingsOf(set, objects).used);
   return isArbiter ? 'arbiters' : undefined;
 }
 
 function runsOnlySentinel(set: AnySet, objects: readonly KubernetesObject[]): boolean {
   const settings = sentinelSettingsOf(set, objects);
-  if (settings === undefined || STARTS_REDIS.test(settings)) return false;
+  if (settings === undefined || SENTINEL.watcher.startsServer.test(settings)) return false;
   const { pod } = podWorkloadOf(set);
   return serversOfPod(pod).every(({ container }) => {
     const alone = { ...set, spec: { template: { spec: { ...pod, containers: [container] } } } };
@@ -50,7 +52,7 @@ export function replicaSetsOf(
     if (nameOf(other) === nameOf(set) || ordinalsOf(other).length === 0) return false;
     if (!databasesOfSet(other).some(({ name }) => programs.has(name))) return false;
     const { used: settings } = memberSettingsOf(other, objects);
-    if (!REPLICA_SETTING.test(settings) || voterRoleOf(other, objects)) return false;
+    if (!isReplicaSetting(settings) || voterRoleOf(other, objects)) return false;
     return namesSet({ workload: other, settings }, set, objects);
   });
 }
@@ -67,7 +69,7 @@ export function watcherOfPrimary(
   const chain = new Set([set]);
   for (const replica of chain) {
     const { used: settings } = memberSettingsOf(replica, objects);
-    if (!REPLICA_SETTING.test(settings)) continue;
+    if (!isReplicaSetting(settings)) continue;
     const namespaces = new Set([namespaceOf(replica), ...(settings.match(/[\w-]+/g) ?? [])]);
     for (const primary of near.workloads as readonly AnySet[]) {
       const isItself = nameOf(primary) === nameOf(set) && namespaceOf(primary) === namespaceOf(set);

@@ -3,6 +3,7 @@ import { podSpecsOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { controllerOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../core/api/ordinal/operator-names.ts';
+import type { ClusteringProgram } from '../../catalog/plan/clustering-program.ts';
 import { serversOfPod } from '../../catalog/plan/data/servers.ts';
 import type { Database } from '../../catalog/plan/database.ts';
 
@@ -11,13 +12,10 @@ export const databasesOfSet = (set: AnySet): Database[] =>
     .flatMap(serversOfPod)
     .map(({ database }) => database);
 
-/** A line that starts a server with data, and not a Sentinel. */
-export const STARTS_REDIS = /(redis|valkey|keydb)-server(?![\w-]|.*--sentinel)/;
-
-/** The catalog may take a script with `redis-cli` for a client, so the settings count too. */
-export const runsRedis = (set: AnySet, settings: string) =>
-  databasesOfSet(set).some(({ protocol }) => protocol?.name === 'redis') ||
-  STARTS_REDIS.test(settings);
+/** The catalog may take a script that also calls a client for that client, so the settings count. */
+export const runsServerOf = (program: ClusteringProgram, set: AnySet, settings: string) =>
+  databasesOfSet(set).some(({ protocol }) => protocol === program.database.protocol) ||
+  program.watcher?.startsServer.test(settings) === true;
 
 /** The MongoDB or Cassandra that controls the set. */
 export function owningDatabaseOf(set: KubernetesObject) {

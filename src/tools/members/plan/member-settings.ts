@@ -4,11 +4,14 @@ import { overrideVariantsOf, containersOf } from '../../../core/api/core/pod/pod
 import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { ClusteringProgram } from '../../catalog/plan/clustering-program.ts';
+import { CLUSTERING_PROGRAMS } from '../../catalog/plan/clustering-programs.ts';
 import {
   entriesOf,
   readSettings,
   type SettingSources,
 } from '../../catalog/plan/data/container-settings.ts';
+import { runsProgram } from '../../catalog/plan/data/runs-program.ts';
 import { usedSettingsOf, type UsedSettings } from './used-settings.ts';
 
 /** Stands for the ordinal of the member that reads the settings, as in `db-OWN`. */
@@ -31,6 +34,8 @@ export interface MemberSettings {
   readonly all: string;
   /** Only what the servers and their helpers may read. */
   readonly used: string;
+  /** The clustering programs that the containers run. */
+  readonly programs: readonly ClusteringProgram[];
 }
 
 export function memberSettingsOf(
@@ -55,6 +60,7 @@ export function memberSettingsOf(
   return {
     all: texts.flatMap(({ all }) => all).join('\n'),
     used: texts.flatMap(({ used }) => used).join('\n'),
+    programs: CLUSTERING_PROGRAMS.filter((program) => texts.some(({ runs }) => runs(program))),
   };
 }
 
@@ -83,9 +89,11 @@ function textsOf(
       .filter((line) => !line.trimStart().startsWith('#'));
     return [...environment, ...lines.map((line) => runLine(line, variables, set))];
   };
+  const used = usedSettingsOf(container, pod, settings);
   return {
     all: linesOf({ ...settings, hasCommand: true }),
-    used: linesOf(usedSettingsOf(container, pod, settings)),
+    used: linesOf(used),
+    runs: (program: ClusteringProgram) => used.hasCommand && runsProgram(container, program, used),
   };
 }
 

@@ -7,9 +7,10 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { isSentinel } from '../../catalog/plan/data/server-commands.ts';
+import { SENTINEL } from '../../catalog/plan/clustering/sentinel.ts';
+import { runsProgram } from '../../catalog/plan/data/runs-program.ts';
 import { allContainers, podWorkloadOf } from '../../catalog/plan/data/workload.ts';
-import { SENTINEL_SETTING } from '../../catalog/plan/peers.ts';
+import { runsServerOf } from './databases-of-set.ts';
 import { namesSet } from './member-addresses.ts';
 import { memberSettingsOf } from './member-settings.ts';
 import { leadsTo, serviceHostsIn, servicesAmong } from './service-hosts.ts';
@@ -19,9 +20,11 @@ export const looksLikeSentinel = (object: KubernetesObject) =>
   /sentinel/.test(nameOf(object)) ||
   allContainers(podWorkloadOf(object)).some(
     (container) =>
-      isSentinel(container) ||
+      runsProgram(container, SENTINEL) ||
       /sentinel/.test([container.name, container.command, container.args].join()),
   );
+
+export const runsRedis = (set: AnySet, settings: string) => runsServerOf(SENTINEL, set, settings);
 
 /** Lets the settings of any pod or workload be read like those of a set. */
 export const asSet = (object: KubernetesObject) =>
@@ -36,10 +39,8 @@ export function sentinelSettingsOf(
   object: KubernetesObject,
   configs: readonly KubernetesObject[],
 ): string | undefined {
-  const { used } = memberSettingsOf(asSet(object), configs);
-  return SENTINEL_SETTING.test(used) || allContainers(podWorkloadOf(object)).some(isSentinel)
-    ? used
-    : undefined;
+  const { used, programs } = memberSettingsOf(asSet(object), configs);
+  return programs.includes(SENTINEL) ? used : undefined;
 }
 
 export interface Watcher {

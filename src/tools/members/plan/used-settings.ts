@@ -4,11 +4,11 @@ import type { Container, PodSpec } from '../../../core/api/generated/types.ts';
 import type { ContainerSettings } from '../../catalog/plan/data/container-settings.ts';
 import { isBelow } from '../../catalog/plan/data/data-paths.ts';
 import { namedFilesOf } from '../../catalog/plan/data/named-config.ts';
+import { runsOnlyWatcher } from '../../catalog/plan/data/runs-program.ts';
 import { commandLineOf, startsServerDirectly } from '../../catalog/plan/data/server-commands.ts';
 import { serversOfPod } from '../../catalog/plan/data/servers.ts';
 import { imageFamilyOf } from '../../catalog/plan/families.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
-import { PEER_FACTS, SENTINEL_SETTING } from '../../catalog/plan/peers.ts';
 
 const OBSERVER = /exporter|metrics|prometheus|vmagent|telegraf|otel|fluent|promtail|monitoring/;
 /** What the official entrypoints run, and what Bitnami's scripts copy. */
@@ -35,7 +35,7 @@ export function usedSettingsOf(
   if (isCopyStep(container, pod))
     return { ...all, files: settings.files.filter(({ path }) => isNamed(path)) };
   const server = serversOfPod(pod).find((candidate) => candidate.container === container);
-  const opens = server && PEER_FACTS[server.database.name]?.opensUnnamed;
+  const opens = server?.database.peers.opensUnnamed;
   if (!server || !opens || !isComplete || !startsServerDirectly(server)) return all;
   // The entrypoint of any other image may read anything.
   const isOfficial =
@@ -58,7 +58,7 @@ function isObserver(container: Container, pod: PodSpec): boolean {
   if (!hasSuchName(container) || pod.containers.every(hasSuchName)) return false;
   if (serversOfPod(pod).some((server) => server.container === container)) return false;
   // An exporter may name the port of Sentinel, but never starts it.
-  return !SENTINEL_SETTING.test(commandLineOf({ container }));
+  return !runsOnlyWatcher(container);
 }
 
 /** An init container that only copies files, with nothing but the commands of a shell. */

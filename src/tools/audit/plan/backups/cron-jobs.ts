@@ -10,7 +10,7 @@ import {
   controllerOf,
 } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
-import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
+import { CATALOG } from '../../../catalog/plan/catalog.ts';
 import { serversOfPod, type DatabaseContainer } from '../../../catalog/plan/data/servers.ts';
 import { kindAndNameOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
@@ -157,7 +157,7 @@ function taskOf(cronJob: CronJob, scripts: ReadonlyMap<string, ConfigMap>): Task
   const settings = all.map(({ command, args, env, envFrom }) => [command, args, env, envFrom]);
   const text = JSON.stringify([nameOf(cronJob), settings, files]);
   const programs = `${text} ${all.map(({ image }) => image).join(' ')}`;
-  const dumps = Object.keys(DUMP_PROGRAMS).filter((name) => DUMP_PROGRAMS[name]?.test(programs));
+  const dumps = CATALOG.filter((entry) => entry.dumpedBy?.test(programs)).map(({ name }) => name);
   return dumps.length > 0 || COPIES_FILES.test(programs) ? { cronJob, text, dumps } : undefined;
 }
 

@@ -1,6 +1,4 @@
 import { expect, test } from 'vitest';
-import { CATALOG } from '../../../catalog/plan/catalog.ts';
-import { PEER_FACTS } from '../../../catalog/plan/peers.ts';
 import { membershipOf } from '../../../members/plan/membership.ts';
 import { inNamespace, renameSet } from '../../objects/renamed-objects.ts';
 import { copiedSetsOf, emptyStartOf, joinRiskOf } from './copy-risks.ts';
@@ -35,10 +33,6 @@ const sentinel = (path: string, file = ''): Layout => ({
 });
 const KVROCKS = { image: 'apache/kvrocks', file: 'cluster-enabled yes' };
 const BY_NAME = 'sentinel announce-hostnames yes\nsentinel monitor main db-0.db 6379 2';
-
-test('the facts about peers are for databases of the catalog', () => {
-  expect(CATALOG.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(PEER_FACTS)));
-});
 
 test.each<[string, Layout]>([
   ['a variable for the domain', { command: ['sh', '-c', 'join db-0.$DOMAIN'] }],

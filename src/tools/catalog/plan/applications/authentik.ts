@@ -16,4 +16,5 @@ export const AUTHENTIK: Database = {
     ],
     advice: 'Upgrade to the last patch of each release in turn.',
   },
+  peers: { stored: false },
 };

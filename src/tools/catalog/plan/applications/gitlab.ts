@@ -19,4 +19,5 @@ export const GITLAB: Database = {
     ],
     advice: 'Upgrade to each required stop in turn, and let its background migrations finish.',
   },
+  peers: { stored: false },
 };

@@ -18,4 +18,5 @@ export const NEXTCLOUD: Database = {
       cause: 'version',
     },
   ],
+  peers: { stored: false },
 };

@@ -13,4 +13,5 @@ export const SONARQUBE: Database = {
     oldestOpened: { 25: '24.12' },
     advice: 'Upgrade to each long-term version in turn, and migrate the database each time.',
   },
+  peers: { stored: false },
 };

@@ -10,4 +10,5 @@ export const TELEPORT: Database = {
     opens: 'next',
     advice: 'Upgrade one major version at a time, the Auth Service first.',
   },
+  peers: { stored: false },
 };

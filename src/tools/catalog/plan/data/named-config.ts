@@ -2,6 +2,7 @@
 // the file of Sentinel, which is often in the same ConfigMap, has a `dir` of its own.
 import type { Container } from '../../../../core/api/generated/types.ts';
 import { databaseOf } from '../catalog.ts';
+import { CLUSTERING_PROGRAMS } from '../clustering-programs.ts';
 import {
   settingsOf,
   type ContainerInVersion,
@@ -20,17 +21,17 @@ export interface NamedConfig {
   readonly isComplete: boolean;
 }
 
-const SENTINEL_FILE = /sentinel[^/]*\.conf$/;
+const WATCHER_FILES = CLUSTERING_PROGRAMS.flatMap(({ watcher }) => watcher?.file ?? []);
 const SCRIPT_OR_CONFIG = /\.conf$|(?<!entrypoint)\.sh$/;
 
 /** The settings of the server itself, without those of a Sentinel that its script starts too. */
 export const namedConfigOf = (server: ContainerInVersion) =>
-  namedFilesOf(server.container, settingsOf(server), SENTINEL_FILE);
+  namedFilesOf(server.container, settingsOf(server), WATCHER_FILES);
 
 export function namedFilesOf(
   container: Container,
-  { variables, files }: ContainerSettings,
-  skipped?: RegExp,
+  { variables, files }: Pick<ContainerSettings, 'variables' | 'files'>,
+  skipped: readonly RegExp[] = [],
 ): NamedConfig {
   const line = withoutComments(commandLineOf({ container }));
   const ofImage = line === '' ? databaseOf(container)?.files?.defaultConfig : undefined;
@@ -43,7 +44,7 @@ export function namedFilesOf(
     const named = files.filter(({ path, value }) => value !== undefined && isNamedBy(word, path));
     if (named.length === 0 && SCRIPT_OR_CONFIG.test(word)) isComplete = false;
     for (const { path, value = '' } of named) {
-      if (skipped?.test(path) || texts.has(path)) continue;
+      if (skipped.some((file) => file.test(path)) || texts.has(path)) continue;
       const text = withoutComments(value);
       texts.set(path, text);
       for (const inner of wordsOf(text)) words.add(inner);

@@ -1,8 +1,7 @@
 // Tells from a container's command whether it starts a database server or another program.
 import type { Container } from '../../../../core/api/generated/types.ts';
+import { CATALOG } from '../catalog.ts';
 import type { Database } from '../database.ts';
-import { SENTINEL_PORT } from '../databases/redis.ts';
-import { imageNameOf } from '../image.ts';
 
 interface Candidate {
   readonly container: Container;
@@ -14,13 +13,9 @@ export const commandLineOf = ({ container }: Pick<Candidate, 'container'>) =>
 
 /** What stands before the server's name, such as `docker-entrypoint.sh` or `sh -c`. */
 const LAUNCHER = /^(\S*(entrypoint\S*|sh|tini|dumb-init)(\s+-(-|e?x?c)(?=\s))*(\s+|$))*/;
-/** Servers in the images of databases that have other roles, and do not store their data. */
-const OTHER_ROLE = /\bmongos\b|(-|--|\/)sentinel\b(?!\.sh)|\bclickhouse[- ]keeper(\s|$)/;
 const CLIENTS = [
   'sleep|tail|crond?|[\\w-]*exporter|[\\w-]+-(cli|client|backup)',
-  'psql|pg_(dump|dumpall|basebackup|receivewal|isready)',
-  'mysql(dump|pump|admin)|mariadb-(dump|admin)|(xtra|maria)backup',
-  'mongo(sh|dump|export)|etcdctl|cqlsh|nodetool|rabbitmq(ctl|admin)',
+  ...CATALOG.flatMap(({ clients }) => clients?.source ?? []),
 ].join('|');
 /** A client where a shell expects a command, so not as an argument such as a host name. */
 const CLIENT = new RegExp(
@@ -35,20 +30,14 @@ const HANDS_OVER = new RegExp(
 const namesServer = ({ command, protocol }: Database, line: string) =>
   (command ?? protocol?.command)?.test(line) === true;
 
-/** True for a client, an exporter, a dump loop, a router and Sentinel. */
+/** True for a client, an exporter, a dump loop and a router. */
 export function runsOtherProgram(candidate: Candidate): boolean {
-  const { container, database } = candidate;
+  const { database } = candidate;
   const rest = commandLineOf(candidate).replace(LAUNCHER, '');
-  if (OTHER_ROLE.test(rest) || isSentinel(container)) return true;
+  if (database.otherRole?.test(rest)) return true;
   if (!CLIENT.test(rest)) return false;
-  const isOneCommand = !/[;&|\n]/.test(rest.trim());
+  const isOneCommand = !/[;&|(\n]/.test(rest.trim());
   return isOneCommand || !(namesServer(database, rest) || HANDS_OVER.test(rest));
-}
-
-export function isSentinel(container: Container): boolean {
-  const { ports = [] } = container;
-  if (imageNameOf(container).endsWith('-sentinel')) return true;
-  return ports.length > 0 && ports.every(({ containerPort }) => containerPort === SENTINEL_PORT);
 }
 
 /** False for a script, whose arguments to the server are unknown. */

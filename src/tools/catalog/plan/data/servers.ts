@@ -2,14 +2,9 @@
 import type { Container, PodSpec } from '../../../../core/api/generated/types.ts';
 import { CATALOG, catalogEntryOf, DATABASE_OF_WORKLOAD, databaseOf } from '../catalog.ts';
 import type { Database } from '../database.ts';
-import { REDIS } from '../databases/redis.ts';
-import {
-  COMPANION_NAME_PATTERN,
-  imageNameOf,
-  LOOKALIKE_PROGRAMS,
-  PROXY_NAME_PATTERN,
-} from '../image.ts';
+import { isCompanionName, imageNameOf, LOOKALIKE_PROGRAMS } from '../image.ts';
 import type { ContainerInVersion } from './container-settings.ts';
+import { managedDatabaseOf, runsOnlyWatcher } from './runs-program.ts';
 import { commandLineOf, runsOtherProgram, startsServerDirectly } from './server-commands.ts';
 import type { KnownObjects, Workload } from './workload.ts';
 
@@ -27,7 +22,8 @@ export function serversOfPod({ containers, initContainers }: Partial<PodSpec>): 
   const sidecars = (initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const candidates = [...(containers ?? []), ...sidecars]
     .flatMap((container) => recognize(container) ?? [])
-    .filter((candidate) => !runsOtherProgram(candidate));
+    .filter(({ container }) => !runsOnlyWatcher(container))
+    .filter((candidate) => !runsOtherProgram(candidate) || managedDatabaseOf(candidate.container));
   return candidates.filter((candidate) => !accompaniesServer(candidate, candidates));
 }
 
@@ -57,21 +53,19 @@ function recognize(container: Container): Server | undefined {
   const line = commandLineOf({ container });
   const ofCommand =
     WITH_PROTOCOL.find(({ protocol }) => protocol?.command?.test(line)) ??
-    CATALOG.find(({ command }) => command?.test(line));
+    CATALOG.find(({ command }) => command?.test(line)) ??
+    managedDatabaseOf(container);
   if (ofCommand) return { container, database: ofCommand, recognizedBy: 'command' };
   const ofMount = WITH_PROTOCOL.find(({ protocol }) =>
     container.volumeMounts?.some(({ mountPath }) => protocol?.dataPath?.test(mountPath)),
   );
   if (ofMount) return { container, database: ofMount, recognizedBy: 'mount' };
-  // Only Redis needs this, because it may have no file by which a look at its volume would find it.
-  const ofPort = { container, database: REDIS, recognizedBy: 'port' } as const;
-  const isOtherProgram =
-    LOOKALIKE_PROGRAMS.test(imageNameOf(container)) || isCompanionName(container.name);
-  return hasServerPort(ofPort) && !isOtherProgram ? ofPort : undefined;
+  if (LOOKALIKE_PROGRAMS.test(imageNameOf(container)) || isCompanionName(container.name))
+    return undefined;
+  return WITH_PROTOCOL.filter(({ protocol }) => protocol?.isKnownByPort)
+    .map((database) => ({ container, database, recognizedBy: 'port' }) as const)
+    .find(hasServerPort);
 }
-
-const isCompanionName = (name = '') =>
-  COMPANION_NAME_PATTERN.test(name) || PROXY_NAME_PATTERN.test(name);
 
 const hasServerPort = ({ container, database }: Server) =>
   (container.ports ?? []).some(({ containerPort }) =>

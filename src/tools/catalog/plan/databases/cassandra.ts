@@ -51,4 +51,6 @@ export const CASSANDRA = {
   shutdown: 'The server writes its memtables to disk before it stops.',
   operators: [ORDINAL],
   otherKinds: /^(CassandraDatacenter|K8ssandraCluster)\./,
+  peers: { stored: { byPodIp: {}, isCertain: true }, holdsOwnName: true },
+  clients: /cqlsh|nodetool/,
 } satisfies Database;

@@ -54,4 +54,10 @@ export const CLICKHOUSE: Database = {
   },
   otherKinds: /^ClickHouse(Keeper)?Installation\./,
   forgetsPassword: true,
+  peers: {
+    stored: false,
+    ties: [{ sign: /remote_servers/, clause: 'they hold shards of ClickHouse' }],
+  },
+  otherRole: /\bclickhouse[- ]keeper(\s|$)/,
+  dumpedBy: /clickhouse-backup/,
 };

@@ -19,4 +19,5 @@ export const COCKROACHDB: Database = {
     advice: 'Run `cockroach node decommission` for each node before its pod is deleted.',
   },
   otherKinds: /^CrdbCluster\./,
+  peers: { stored: { when: /--join\b|COCKROACH_JOIN/ } },
 };

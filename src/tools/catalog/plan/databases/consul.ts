@@ -10,4 +10,6 @@ export const CONSUL: Database = {
   },
   forgetsPassword: true,
   mayBeCache: true,
+  peers: { stored: { byPodIp: {} } },
+  dumpedBy: /consul\W+snapshot\W+save/,
 };

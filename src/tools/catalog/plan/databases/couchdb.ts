@@ -1,6 +1,7 @@
 // CouchDB.
 import type { Database } from '../database.ts';
 import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
+import { bitnamiVolume } from '../vendor-volumes.ts';
 
 export const COUCHDB: Database = {
   name: 'CouchDB',
@@ -20,6 +21,7 @@ export const COUCHDB: Database = {
       ],
     },
     volume: '/opt/couchdb/data',
+    vendorVolumes: [bitnamiVolume('couchdb', '3', '/bitnami/couchdb')],
   },
   versions: { digits: 1, opens: 'next', advice: STEPWISE_ADVICE },
   members: {
@@ -43,4 +45,6 @@ export const COUCHDB: Database = {
     },
   },
   forgetsPassword: true,
+  // The shard maps name the nodes.
+  peers: { stored: { when: /NODENAME=|-s?name\s|seedlist/ } },
 };

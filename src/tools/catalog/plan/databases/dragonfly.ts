@@ -20,4 +20,6 @@ export const DRAGONFLY: Database = {
   forgetsPassword: true,
   mayBeCache: true,
   savesOnStop: true,
+  peers: { stored: false },
+  category: 'cache',
 };

@@ -79,4 +79,6 @@ export const ELASTICSEARCH = {
   ],
   operators: [ECK],
   otherKinds: /^Elasticsearch\./,
+  peers: { stored: false },
+  dumpedBy: /elasticdump|\/_snapshot\//,
 } satisfies Database;

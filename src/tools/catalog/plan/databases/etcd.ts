@@ -67,4 +67,7 @@ export const ETCD: Database = {
     },
   ],
   otherKinds: /^Etcd(Cluster)?\./,
+  peers: { stored: { isCertain: true }, holdsOwnName: true },
+  clients: /etcdctl/,
+  dumpedBy: /etcdctl\b.{0,300}snapshot\W+save/,
 };

@@ -1,6 +1,7 @@
 // InfluxDB.
 import type { Database } from '../database.ts';
 import { DUMP_ADVICE } from '../upgrade-advice.ts';
+import { bitnamiVolume } from '../vendor-volumes.ts';
 
 /** Version 3 gets its directory from an option. */
 const directoryOf = (major: number) => ({ 1: '/var/lib/influxdb', 2: '/var/lib/influxdb2' })[major];
@@ -17,6 +18,7 @@ export const INFLUXDB: Database = {
       Bitnami: ['bitnami/containers', 'bitnami/influxdb/2/debian-12/Dockerfile'],
     },
     volume: directoryOf,
+    vendorVolumes: [bitnamiVolume('influxdb', '2', '/bitnami/influxdb')],
   },
   versions: { digits: 1, opens: 'none', latest: '2', advice: DUMP_ADVICE },
   protocol: {
@@ -36,4 +38,6 @@ export const INFLUXDB: Database = {
       isStandalone: true,
     },
   },
+  peers: { stored: false },
+  dumpedBy: /influxd?\W+backup/,
 };

@@ -124,4 +124,7 @@ export const KAFKA = {
   operators: [STRIMZI, STRIMZI_POOL],
   otherKinds: /^Kafka(Cluster)?\./,
   forgetsPassword: true,
+  // A static quorum is in the settings. A dynamic one is in the metadata log.
+  peers: { stored: { when: /controller[._]quorum[._]bootstrap[._]servers/i } },
+  category: 'log',
 } satisfies Database;

@@ -1,7 +1,7 @@
 // KeyDB, which follows Redis 6.
 import type { Database } from '../database.ts';
 import { BACKUP_ADVICE } from '../upgrade-advice.ts';
-import { LIKE_REDIS, REDIS } from './redis.ts';
+import { FORK_PEERS, LIKE_REDIS, REDIS } from './redis.ts';
 
 export const KEYDB: Database = {
   name: 'KeyDB',
@@ -26,4 +26,9 @@ export const KEYDB: Database = {
     opensFilesOf: { Redis: '6' },
     advice: BACKUP_ADVICE,
   },
+  peers: {
+    ...FORK_PEERS,
+    ties: [{ sign: /(active-replica|multi-master)\W+yes/, clause: 'each of them accepts writes' }],
+  },
+  category: 'cache',
 };

@@ -19,4 +19,11 @@ export const KVROCKS: Database = {
   },
   protocol: REDIS.protocol,
   forgetsPassword: true,
+  // It saves the topology in `nodes.conf`, as kvrocks.conf in apache/kvrocks describes.
+  peers: {
+    stored: {
+      when: /^(?![^]*persist-cluster-nodes-enabled\W+no)[^]*cluster-enabled\W+yes/,
+      hasNoFailover: true,
+    },
+  },
 };

@@ -63,4 +63,6 @@ export const MARIADB: Database = {
   space: MYSQL.space,
   operators: [OPERATOR],
   otherKinds: /^MariaDB\./i,
+  peers: MYSQL.peers,
+  dumpedBy: MYSQL.dumpedBy,
 };

@@ -46,4 +46,5 @@ export const MEILISEARCH: Database = {
   logSigns: [
     { sign: /database version .* is incompatible with your current engine/, cause: 'version' },
   ],
+  peers: { stored: false },
 };

@@ -1,6 +1,7 @@
 // MinIO.
 import type { Database } from '../database.ts';
 import { claimRules, OPERATOR_IGNORES, OPERATOR_REJECTS, type Operator } from '../operator.ts';
+import { bitnamiVolume } from '../vendor-volumes.ts';
 
 const OPERATOR: Operator = {
   name: "MinIO's operator",
@@ -36,6 +37,7 @@ export const MINIO = {
     sources: {
       Bitnami: ['bitnami/charts', 'bitnami/minio/values.yaml'],
     },
+    vendorVolumes: [bitnamiVolume('minio', '2025', '/bitnami/minio/data')],
   },
   members: {
     quorum: true,
@@ -60,4 +62,6 @@ export const MINIO = {
     { sign: /Unable to use the drive .*(access denied|permission denied)/, cause: 'owner' },
   ],
   operators: [OPERATOR],
+  peers: { stored: false },
+  writesFilesOnce: true,
 } satisfies Database;

@@ -8,9 +8,10 @@ import {
   type Operator,
 } from '../operator.ts';
 import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
+import { perconaVolume } from '../vendor-volumes.ts';
 
 /** The options of mongod and of Bitnami's image, and the commands that set up a replica set. */
-export const REPLICA_SET_OPTION =
+const REPLICA_SET_OPTION =
   /\breplSet(Name|Initiate)?\b|\bMONGODB_REPLICA_SET_(MODE|NAME)=|\brs\.(initiate|add)\(/;
 
 const ORDINAL: Operator = {
@@ -96,6 +97,9 @@ export const MONGODB: Database = {
     option: /db[pP]ath/,
     noneIf: /^MONGODB_SHARDING_MODE=mongos$/m,
     owner: { user: 999 },
+    vendorVolumes: [
+      perconaVolume(/^percona-server-mongodb$/, 'percona-server-mongodb-8.0', '/data/db'),
+    ],
   },
   members: {
     quorum: REPLICA_SET_OPTION,
@@ -135,4 +139,15 @@ export const MONGODB: Database = {
   ],
   operators: [ORDINAL, PERCONA],
   otherKinds: /^MongoDB(Community)?\./,
+  peers: {
+    stored: { when: REPLICA_SET_OPTION, isCertain: true },
+    holdsOwnName: true,
+    opensUnnamed: [],
+    arbiterSetting: /REPLICA_SET_MODE=arbiter/,
+    // A mongod learns only from the replica set's configuration that it is an arbiter.
+    arbiterName: /\barbiter\b/,
+  },
+  clients: /mongo(sh|dump|export)/,
+  otherRole: /\bmongos\b/,
+  dumpedBy: /mongodump/,
 };

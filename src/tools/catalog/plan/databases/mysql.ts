@@ -8,6 +8,7 @@ import {
   type Operator,
 } from '../operator.ts';
 import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
+import { perconaVolume } from '../vendor-volumes.ts';
 
 const percona = (kind: string, section: string): Operator => ({
   name: "Percona's operator",
@@ -28,8 +29,6 @@ const percona = (kind: string, section: string): Operator => ({
   deletesClaims: PERCONA_FINALIZER,
   endings: ['-haproxy', '-proxysql', '-router', `-${section}`],
 });
-
-export const GALERA_SETTING = /gcomm:\/\/|GALERA_CLUSTER|wsrep[-_]cluster/i;
 
 export const MYSQL = {
   name: 'MySQL',
@@ -69,6 +68,10 @@ export const MYSQL = {
     },
     volume: '/var/lib/mysql',
     owner: { user: 999 },
+    vendorVolumes: [
+      perconaVolume(/^percona(-server)?$/, 'percona-server-8.0', '/var/lib/mysql'),
+      perconaVolume(/^percona-xtradb-cluster$/, 'percona-xtradb-cluster-8.0', '/var/lib/mysql'),
+    ],
   },
   members: {
     standalone: { joinedBy: /replica|master|slave|server[-_]id|wsrep|galera|ndb/i },
@@ -116,4 +119,15 @@ export const MYSQL = {
     percona('PerconaServerMySQL.ps.percona.com', 'mysql'),
   ],
   otherKinds: /^(InnoDBCluster|MySQL(Cluster)?)\./i,
+  peers: {
+    stored: false,
+    primarySetting: 'SOURCE_HOST or MASTER_HOST',
+    opensUnnamed: [/\.cnf$/],
+    ties: [
+      { sign: /group[-_]replication/i, clause: 'they form a replication group' },
+      { sign: /\b(orchestrator|xenon)\b/i, clause: 'a failover manager runs beside them' },
+    ],
+  },
+  clients: /mysql(dump|pump|admin)|mariadb-(dump|admin)|(xtra|maria)backup/,
+  dumpedBy: /mysql(dump|pump)|mariadb-(dump|backup)|mariabackup|mydumper|xtrabackup|mysql-backup/,
 } satisfies Database;

@@ -29,4 +29,9 @@ export const NATS: Database = {
   otherKinds: /^NatsCluster\./,
   forgetsPassword: true,
   mayBeCache: true,
+  peers: {
+    stored: false,
+    ties: [{ sign: /nats(-route)?:\/\/\S{1,300}:6222\b/, clause: 'they form a cluster of NATS' }],
+  },
+  category: 'log',
 };

@@ -20,4 +20,5 @@ export const NEO4J: Database = {
     series: ['3', '4', '5'],
     advice: 'Take a backup first. Up to version 5, migrate the store with neo4j-admin.',
   },
+  peers: { stored: false },
 };

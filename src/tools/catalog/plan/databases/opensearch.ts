@@ -33,4 +33,6 @@ export const OPENSEARCH: Database = {
   logSigns: ELASTICSEARCH.logSigns,
   space: ELASTICSEARCH.space,
   otherKinds: /^OpenSearchCluster\./,
+  peers: { stored: false },
+  dumpedBy: ELASTICSEARCH.dumpedBy,
 };

@@ -9,6 +9,7 @@ import {
   type Operator,
 } from '../operator.ts';
 import { DUMP_ADVICE } from '../upgrade-advice.ts';
+import { bitnamiVolume, perconaVolume } from '../vendor-volumes.ts';
 
 const CLOUDNATIVE_PG: Operator = {
   name: 'CloudNativePG',
@@ -166,6 +167,14 @@ export const POSTGRESQL: Database = {
       },
     },
     onOtherLibc: 'Text is then sorted differently, which corrupts indexes until you run REINDEX.',
+    vendorVolumes: [
+      bitnamiVolume('postgresql', '17', '/bitnami/postgresql'),
+      perconaVolume(
+        /^percona-distribution-postgresql/,
+        'percona-distribution-postgresql-17',
+        '/data/db',
+      ),
+    ],
   },
   members: {
     standalone: {
@@ -213,4 +222,18 @@ export const POSTGRESQL: Database = {
   ],
   operators: [CLOUDNATIVE_PG, ZALANDO, CRUNCHY, PERCONA, EARLY_PERCONA],
   otherKinds: /^Cluster\.postgresql\.|^SGCluster\.|^Kubegres\.|^postgres(ql)?(Cluster)?\.(?!db\.)/i,
+  peers: {
+    stored: false,
+    primarySetting: 'primary_conninfo',
+    opensUnnamed: [/\.conf$/],
+    replicaSetting: /\b(pg_basebackup|primary_conninfo)\b/i,
+    arbiterSetting: /REPMGR_NODE_TYPE=witness/,
+    ties: [
+      { sign: /repmgr/i, clause: 'repmgr fails over between them' },
+      { sign: /pg_autoctl|stolon-/i, clause: 'a failover manager runs beside them' },
+      { sign: /pg_ctl\b.{0,200} promote|pg_promote/i, clause: 'a script can promote a replica' },
+    ],
+  },
+  clients: /psql|pg_(dump|dumpall|basebackup|receivewal|isready)/,
+  dumpedBy: /pg_dump|pg_basebackup|postgres(ql)?-backup/,
 };

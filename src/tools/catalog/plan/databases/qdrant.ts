@@ -19,4 +19,5 @@ export const QDRANT: Database = {
     isSharded: true,
     advice: 'Move the shards away, and remove each peer from the cluster first.',
   },
+  peers: { stored: { when: /--(uri|bootstrap)\b|CLUSTER__ENABLED=true|\bp2p:/ } },
 };

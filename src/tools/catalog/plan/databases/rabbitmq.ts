@@ -55,4 +55,15 @@ export const RABBITMQ: Database = {
     { sign: /Cookie file .* must be accessible by owner only/, cause: 'mode' },
   ],
   otherKinds: /^RabbitmqCluster\./,
+  peers: {
+    stored: { isCertain: true },
+    holdsOwnName: true,
+    node: {
+      setting: /\b(?:RABBITMQ_NODE_?NAME|NODENAME)=["']?([^\s"']+)/g,
+      defaultName: 'rabbit',
+      isLong: /USE_LONGNAME=["']?true/,
+    },
+  },
+  category: 'log',
+  clients: /rabbitmq(ctl|admin)/,
 };

@@ -2,7 +2,14 @@
 import type { Database } from '../database.ts';
 import { BACKUP_ADVICE } from '../upgrade-advice.ts';
 
-export const SENTINEL_PORT = 26_379;
+/** The members of a cluster store each other's IP addresses in `nodes.conf`. */
+const CLUSTER = {
+  title: 'a Redis cluster',
+  when: /cluster[-_]enabled\W+yes|REDIS_NODES=/i,
+  byPodIp: {},
+};
+
+export const FORK_PEERS = { stored: CLUSTER, opensUnnamed: [] };
 
 export const REDIS = {
   name: 'Redis',
@@ -52,6 +59,8 @@ export const REDIS = {
   protocol: {
     name: 'redis',
     ports: [6379],
+    // The server may have no file by which a look at its volume would find it.
+    isKnownByPort: true,
     portName: /^(tcp-)?(redis|valkey|keydb|dragonfly)(-tls)?$/,
     command: /(^|[\s/])(redis|valkey|keydb)-server([\s;&|)]|$)/,
     portSetting: /^((REDIS|VALKEY|KEYDB)_(TLS_)?PORT(_NUMBER)?|(tls-)?port)$/,
@@ -92,6 +101,13 @@ export const REDIS = {
     advice:
       'Run `CONFIG SET appendonly yes` first, or a restart loses the data. Then set `appendonly yes` in its arguments or its configuration file.',
   },
+  peers: {
+    stored: { ...CLUSTER, isCertain: true },
+    opensUnnamed: [],
+    replicaSetting: /\b(replicaof|slaveof)\b/i,
+    ties: [{ sign: /(replica|slave)of no one/i, clause: 'a script can promote a replica' }],
+  },
+  category: 'cache',
 } satisfies Database;
 
 /** What the servers that were derived from Redis have in common with it. */

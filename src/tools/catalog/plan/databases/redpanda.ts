@@ -21,4 +21,6 @@ export const REDPANDA: Database = {
   },
   protocol: KAFKA.protocol,
   otherKinds: /^Redpanda\./,
+  peers: { stored: {} },
+  category: 'log',
 };

@@ -7,4 +7,6 @@ export const RUSTFS: Database = {
   image: /^rustfs(-|$)/,
   protocol: MINIO.protocol,
   forgetsPassword: true,
+  peers: { stored: false },
+  writesFilesOnce: true,
 };

@@ -17,4 +17,5 @@ export const SCYLLADB: Database = {
   },
   members: CASSANDRA.members,
   otherKinds: /^ScyllaCluster\./,
+  peers: CASSANDRA.peers,
 };

@@ -23,4 +23,5 @@ export const SOLR: Database = {
     isSharded: true,
     advice: 'Move the replicas of the collections to other nodes first.',
   },
+  peers: { stored: false },
 };

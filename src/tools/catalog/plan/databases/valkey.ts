@@ -1,7 +1,7 @@
 // Valkey, which was derived from Redis 7.2.
 import type { Database } from '../database.ts';
 import { BACKUP_ADVICE } from '../upgrade-advice.ts';
-import { LIKE_REDIS, REDIS } from './redis.ts';
+import { FORK_PEERS, LIKE_REDIS, REDIS } from './redis.ts';
 
 export const VALKEY: Database = {
   name: 'Valkey',
@@ -25,4 +25,6 @@ export const VALKEY: Database = {
     query: REDIS.files.query,
   },
   otherKinds: /^Valkey(Cluster|Replication|Failover)?\./,
+  peers: FORK_PEERS,
+  category: 'cache',
 };

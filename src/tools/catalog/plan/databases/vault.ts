@@ -45,4 +45,6 @@ export const VAULT: Database = {
     },
   },
   forgetsPassword: true,
+  peers: { stored: { when: /storage\W+raft\b/ } },
+  dumpedBy: /raft\W+snapshot\W+save/,
 };

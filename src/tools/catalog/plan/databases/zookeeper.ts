@@ -52,4 +52,6 @@ export const ZOOKEEPER: Database = {
   ],
   otherKinds: /^ZookeeperCluster\./i,
   forgetsPassword: true,
+  peers: { stored: { when: /reconfig_?enabled\W+(true|yes)|dynamicConfigFile/i } },
+  category: 'log',
 };

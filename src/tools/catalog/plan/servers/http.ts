@@ -11,4 +11,5 @@ export const ANY_HTTP_SERVER: Database = {
     users: [''],
     forwardsWrites: true,
   },
+  peers: { stored: false },
 };

@@ -24,4 +24,5 @@ export const REGISTRY: Database = {
       ids: '"id-(\\d+)"',
     },
   },
+  peers: { stored: false },
 };

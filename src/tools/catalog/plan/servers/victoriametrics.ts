@@ -22,4 +22,5 @@ export const VICTORIAMETRICS: Database = {
       isStandalone: true,
     },
   },
+  peers: { stored: false },
 };

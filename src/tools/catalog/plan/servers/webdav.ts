@@ -20,4 +20,5 @@ export const WEBDAV: Database = {
       ids: '/id-(\\d+)<',
     },
   },
+  peers: { stored: false },
 };

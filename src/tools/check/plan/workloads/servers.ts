@@ -3,8 +3,13 @@ import type { Container, Service, ServicePort } from '../../../../core/api/gener
 import { matches, selectorFromMap } from '../../../../core/api/meta/labels.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { databaseOf, PROTOCOLS, serverOf } from '../../../catalog/plan/catalog.ts';
+import { SENTINEL } from '../../../catalog/plan/clustering/sentinel.ts';
+import {
+  runsOnlyWatcher,
+  runsProgram,
+  watcherPortsOf,
+} from '../../../catalog/plan/data/runs-program.ts';
 import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
-import { SENTINEL_PORT } from '../../../catalog/plan/databases/redis.ts';
 import {
   COMPANION_NAME_PATTERN,
   imageNameOf,
@@ -56,15 +61,15 @@ const wordsOf = ({ command, args }: Container) => [...(command ?? []), ...(args 
 export const isProxy = (container: Container): boolean =>
   PROXY_NAME_PATTERN.test(imageNameOf(container));
 
-/** The port of a container that runs Redis Sentinel and no server. */
+/** Undefined unless the container runs Sentinel. */
 export function sentinelPortOf(container: Container): number | undefined {
+  if (!runsProgram(container, SENTINEL)) return undefined;
   const ports = container.ports ?? [];
-  const declared = ports.find(
-    ({ name, containerPort }) => containerPort === SENTINEL_PORT || /sentinel/.test(name ?? ''),
-  );
-  if (declared) return declared.containerPort;
-  const isSentinel = /(redis|valkey)-sentinel|--sentinel/.test(wordsOf(container).join(' '));
-  return isSentinel && ports.length === 0 ? SENTINEL_PORT : undefined;
+  const [declared] = [
+    ...watcherPortsOf(container, SENTINEL),
+    ...(runsOnlyWatcher(container) ? ports : []),
+  ];
+  return declared?.containerPort ?? SENTINEL.watcher.port;
 }
 
 /** The container's declared ports, or else the target ports of its Services. */
@@ -159,7 +164,9 @@ export function serverIn(
     numbers.find((number) => number === protocol.ports[0]) ??
     ports.find(({ name }) => protocol.portName.test(name ?? ''))?.containerPort ??
     numbers.find((number) => protocol.ports.includes(number) || configured.includes(number)) ??
-    (numbers.length === 1 ? numbers[0] : configured.find((number) => number !== SENTINEL_PORT)) ??
+    (numbers.length === 1
+      ? numbers[0]
+      : configured.find((number) => number !== SENTINEL.watcher.port)) ??
     protocol.ports[0];
   return { group, workload, container, port };
 }

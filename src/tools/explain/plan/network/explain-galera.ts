@@ -1,12 +1,13 @@
 // Explains a Galera cluster whose members all wait for one of them to bootstrap it.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
+import { GALERA } from '../../../catalog/plan/clustering/galera.ts';
+import { runsProgram } from '../../../catalog/plan/data/runs-program.ts';
+import { allContainers, podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import {
   bootstrapCommands,
   GALERA_STATE_FILE,
   NEW_CLUSTER_OPTION,
-  runsGalera,
   UNKNOWN_SEQNO,
 } from '../../../catalog/plan/galera.ts';
 import { logKey, type ClusterFacts } from '../facts.ts';
@@ -39,7 +40,7 @@ export function explainGaleraWait(
   );
   const isWaiting = logs.some(Boolean)
     ? logs.some((log) => WAITS_FOR_PRIMARY.test(log)) && !logs.some((log) => HAS_JOINED.test(log))
-    : hasRestarted && runsGalera(workload, JSON.stringify(workload.pod));
+    : hasRestarted && allContainers(workload).some((one) => runsProgram(one, GALERA));
   const commands = isWaiting && bootstrapCommands(workload, 'MEMBER');
   if (!commands) return undefined;
   const steps = [

@@ -115,7 +115,10 @@ function newerVersion(pod: Pod, container: string, { set, revisions }: Snapshot)
 /** Returns 0 unless both are versions of the same image. */
 function compareTags(left: string | undefined, right: string | undefined): number {
   if (parseImage(left).name !== parseImage(right).name) return 0;
-  const program = catalogEntryOf({ image: left }) ?? { name: parseImage(left).name };
+  const program = catalogEntryOf({ image: left }) ?? {
+    name: parseImage(left).name,
+    peers: { stored: false },
+  };
   const [one, other] = [left, right].map((image) => versionOf(image, program));
   return Number(isBefore(other, one?.join('.'))) - Number(isBefore(one, other?.join('.')));
 }

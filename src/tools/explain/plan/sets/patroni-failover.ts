@@ -3,6 +3,9 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isJsonObject, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { PATRONI } from '../../../catalog/plan/clustering/patroni.ts';
+import { runsProgram } from '../../../catalog/plan/data/runs-program.ts';
+import { commandLineOf } from '../../../catalog/plan/data/server-commands.ts';
 import { kubectl } from '../command.ts';
 import type { Step } from '../reason.ts';
 
@@ -15,7 +18,6 @@ interface PatroniMember {
 }
 
 const LEADING_ROLE = /^(master|primary|promoted|standby_leader)$/;
-const PATRONI = /\b(patroni|spilo)\b/;
 const CONFIGURATION_FILE = /\bpatroni\s+(\/[\w./-]+)/;
 
 /** Reads the annotation that Patroni keeps on its pod. */
@@ -62,12 +64,8 @@ export function patroniFailoverStep(set: AnySet, pods: readonly Pod[]): Step | u
 }
 
 function patronictl(pod: Pod, ...args: readonly string[]) {
-  const programs = (pod.spec?.containers ?? []).map((container) => {
-    const { name, image = '', command = [], args: options = [] } = container;
-    return { name, text: [image, ...command, ...options].join(' ') };
-  });
-  const program = programs.find(({ text }) => PATRONI.test(text));
-  const file = CONFIGURATION_FILE.exec(program?.text ?? '')?.[1];
+  const program = pod.spec?.containers.find((one) => runsProgram(one, PATRONI));
+  const file = program && CONFIGURATION_FILE.exec(commandLineOf({ container: program }))?.[1];
   const container = program ? ['-c', program.name] : [];
   const configuration = file === undefined ? [] : ['-c', file];
   return kubectl('exec', pod, ...container, '--', 'patronictl', ...configuration, ...args);
