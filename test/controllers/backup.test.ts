@@ -344,6 +344,7 @@ test('a set with too many replicas makes the backup partial only for its own nam
   const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
   expect((await backup(open, { to })).leftOut).toContainEqual({
     what: `StatefulSet ${namespace}/db and its PVCs`,
+    subject: { namespace, kind: 'StatefulSet', name: 'db', part: 'claims' },
     reason: expect.stringContaining('300000 replicas'),
   });
   await expect(backup(open, { to, set: 'sts/db' })).rejects.toThrow(

@@ -5,7 +5,10 @@ import {
   bannedCalls,
   bannedCallsAllowed,
   builtInRules,
+  CATALOG_ENTRIES,
+  DATABASE_LIST,
   entryModules,
+  WITHOUT_DATABASES,
   groups,
   isIn,
   mayImport,
@@ -75,6 +78,18 @@ test('each folder of src imports only the folders before it', () => {
   const rank = (path: string) => groups.findIndex((group) => isIn(path, [group]));
   const grouped = product.filter(({ path }) => !isIn(path, entryModules));
   expect(violations(grouped, (file, target) => rank(target) <= rank(file))).toEqual([]);
+});
+
+test('only their list imports the folders of single databases', () => {
+  const homeOf = (path: string) => /^src\/tools\/databases\/([^/]+)\//.exec(path)?.[1];
+  const usesList = (file: string, target: string) =>
+    [undefined, homeOf(file)].includes(homeOf(target)) || file === DATABASE_LIST;
+  expect(violations(product, usesList)).toEqual([]);
+});
+
+test('backups, moves and stops import the entry of no database', () => {
+  const commands = product.filter(({ path }) => isIn(path, WITHOUT_DATABASES));
+  expect(violations(commands, (_, target) => !isIn(target, CATALOG_ENTRIES))).toEqual([]);
 });
 
 test('no folder of the backup module has more than 25 source files', () => {

@@ -183,6 +183,12 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
+/** The only way to the steps of a single database. */
+export const DATABASE_LIST = 'src/tools/databases/databases.ts';
+/** These modules reach a database only through that list and the functions of the catalog. */
+export const WITHOUT_DATABASES = tools('backup', 'move', 'stops');
+export const CATALOG_ENTRIES = tools('catalog/plan/databases', 'catalog/plan/clustering');
+
 /** What the tools and commands may import of the planner: its input, a plan, and an outlook. */
 export const plannerDoor = ['observed-set', 'plan', 'outlook'];
 
