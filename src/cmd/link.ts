@@ -18,6 +18,7 @@ import { errorMessage, OrdinalError } from '../core/base/errors.ts';
 import { commandOf } from '../core/base/pure/command.ts';
 import { textTable } from '../core/base/pure/text-table.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
+import { MissingEntry } from '../core/client/connection/kubeconfig.ts';
 import { commandWriter, type WriterOptions } from '../core/shell/command-writer.ts';
 import { quotedOrdinal } from '../core/shell/printed-commands.ts';
 import { announceChange } from './chosen-cluster.ts';
@@ -103,7 +104,7 @@ function openOther(context: string, { kubeconfig, otherKubeconfig }: LinkOptions
   try {
     return openCluster({ kubeconfig: otherKubeconfig, context });
   } catch (error) {
-    if (!errorMessage(error).startsWith('kubeconfig has no context')) throw error;
+    if (!(error instanceof MissingEntry && error.type === 'context')) throw error;
     return openCluster({ kubeconfig: otherKubeconfig });
   }
 }

@@ -39,8 +39,8 @@ const WITH_REASON: Readonly<Record<string, string>> = {
     'a backup refuses to stop a pod whose PVC is terminating, and a restore stores or retains the data first',
   'src/tools/check/': 'it changes only the application that it has installed',
   'src/tools/dashboard/actions/port-forwards.ts': 'it runs only `kubectl port-forward`',
-  'src/tools/dashboard/actions/review-job.ts': 'it runs only `restore --dry-run`',
-  'src/tools/dashboard/topics/backup-topics.ts': 'it runs only `backup list`',
+  'src/tools/dashboard/actions/capture-commands.ts':
+    'it runs only `restore --dry-run` and `backup list`',
   'src/tools/dashboard/topics/plan-topic.ts': 'it sends only dry runs',
   'src/tools/lesson/': 'it changes only the objects of the lesson',
   'src/tools/move/': 'a move retains all PVCs, and refuses to stop a pod whose PVC is terminating',

@@ -270,7 +270,8 @@ export const ERRORS_BY_TOPIC = {
     ORD_APPLY_DATA_LOSS: {
       cause:
         '`ordinal apply` changed nothing, because the change would lose data, or because that could not be checked.',
-      remedy: 'Follow the advice of `ordinal plan`, or confirm the loss with `--allow-data-loss`.',
+      remedy:
+        'Follow the advice of `ordinal plan`, or confirm the loss in a terminal or with `--allow-data-loss`.',
     },
     ORD_APPLY_NO_CLUSTER: {
       cause: '`ordinal apply` cannot reach the cluster of the context.',

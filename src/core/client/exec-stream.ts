@@ -6,6 +6,7 @@ import { systemClock } from '../base/clock.ts';
 import type { HttpConnection } from './connection/http-transport.ts';
 import { openSocket } from './connection/open-socket.ts';
 import { renewingIfRefused } from './connection/renew-refused.ts';
+import { isRefusedWith } from './connection/upgrade-refused.ts';
 
 export interface ExecCommand {
   readonly namespace: string;
@@ -36,7 +37,7 @@ export class ExecFailure extends Error {}
 /** The connection could not be opened, or broke. */
 export class StreamFailure extends Error {
   /** The server has refused the user's credentials or permissions. */
-  readonly isDenied = /\(HTTP 40[13]\)$/.test(this.message);
+  readonly isDenied = isRefusedWith(this.cause, 401, 403);
 }
 
 /**

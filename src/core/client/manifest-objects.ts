@@ -30,7 +30,7 @@ export function objectsOf(
         /(?<=^(?:yaml|json): line )\d+/,
         (line) => `${Number(line) + linesBefore}`,
       );
-      const action = yamlHint(problem, document);
+      const action = yamlHint(cause, document);
       throw new OrdinalError('ORD_MANIFEST', `${file}: ${problem}`, { action, cause });
     }
   });
@@ -50,7 +50,9 @@ function flatten(value: Json, generatesNames: boolean): KubernetesObject[] {
     typeof value['apiVersion'] !== 'string' ||
     !value['apiVersion']
   ) {
-    throw new Error('a document is not an object with apiVersion and kind');
+    throw new OrdinalError('ORD_MANIFEST', 'a document is not an object with apiVersion and kind', {
+      action: 'pass only Kubernetes manifests, without values or other YAML files',
+    });
   }
   const { items } = value;
   if (value['kind'].endsWith('List') && Array.isArray(items)) {
@@ -60,18 +62,17 @@ function flatten(value: Json, generatesNames: boolean): KubernetesObject[] {
   if (typeof name === 'string' || (generatesNames && typeof generateName === 'string')) {
     return [value as unknown as KubernetesObject];
   }
-  throw new Error(`a ${value['kind']} has no name`);
+  const action = 'give each object a metadata.name';
+  throw new OrdinalError('ORD_MANIFEST', `a ${value['kind']} has no name`, { action });
 }
 
 /** What to do about a text that `parseYaml` or `objectsOf` refuses. */
-export function yamlHint(problem: string, text: string): string {
+export function yamlHint(error: unknown, text: string): string {
+  const problem = errorMessage(error);
   if (problem.includes('aliasing')) return 'use fewer YAML aliases';
   if (problem.includes('max depth')) return 'nest the values less deeply';
   if (problem.startsWith('json: ')) return 'correct the JSON object that begins in that line';
   if (HELM_ACTION.test(text)) return 'this looks like a Helm template; render it first';
-  if (problem.includes('apiVersion and kind')) {
-    return 'pass only Kubernetes manifests, without values or other YAML files';
-  }
-  if (problem.endsWith('has no name')) return 'give each object a metadata.name';
+  if (error instanceof OrdinalError && error.action) return error.action;
   return /^ *\t/m.test(text) ? 'indent with spaces, not with tabs' : 'correct the YAML syntax';
 }

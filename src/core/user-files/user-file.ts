@@ -54,7 +54,7 @@ export function readYamlMapping(file: UserFile, text = readUserFile(file)): Json
   try {
     ({ value } = parseYaml(text));
   } catch (cause) {
-    const action = yamlHint(errorMessage(cause), text);
+    const action = yamlHint(cause, text);
     // Remove the anchor's name from the message, because it may be an unquoted password that starts
     // with `*`.
     const problem = errorMessage(cause).replace(

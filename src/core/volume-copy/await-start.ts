@@ -9,7 +9,7 @@ import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { pollUntilDefined } from '../client/poll.ts';
 import { BACKUP_MANAGER } from './leased-job.ts';
-import { NodeWait } from './node-wait.ts';
+import { NodeWait, Unschedulable } from './node-wait.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
 import { progressOf } from './plan/pod-progress.ts';
 import { SecondMountRefused } from './second-mount.ts';
@@ -121,10 +121,7 @@ class HelperWatch {
     if (news) this.#report(news);
     if (!isHopeless) return;
     const isFull = node !== undefined && /Insufficient|Too many pods/.test(reason);
-    throw this.#failure(
-      `cannot be scheduled: ${reason}`,
-      isFull ? fullNodeAdvice(node) : undefined,
-    );
+    throw new Unschedulable(this.#title, reason, isFull ? fullNodeAdvice(node) : undefined);
   }
 
   /**
@@ -223,10 +220,12 @@ class HelperWatch {
     this.#work.warn(`the helper pod for ${this.#helper.member} ${text}`);
   }
 
+  get #title(): string {
+    return `the helper pod for ${this.#helper.member} in namespace ${this.#helper.namespace}`;
+  }
+
   #failure(text: string, action?: string): OrdinalError {
-    const { namespace, member } = this.#helper;
-    const message = `the helper pod for ${member} in namespace ${namespace} ${text}`;
-    return new OrdinalError('ORD_HELPER_POD', message, action ? { action } : {});
+    return new OrdinalError('ORD_HELPER_POD', `${this.#title} ${text}`, { action });
   }
 }
 

@@ -5,9 +5,17 @@ import { nameOf } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { configMaps, nodes } from '../api/resources.ts';
 import { monotonicMs, systemClock, type Clock } from '../base/clock.ts';
+import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
+
+/** No node takes the pod, and none is worth waiting for. */
+export class Unschedulable extends OrdinalError {
+  constructor(pod: string, reason: string, action?: string) {
+    super('ORD_HELPER_POD', `${pod} cannot be scheduled: ${reason}`, { action });
+  }
+}
 
 /** `come`: nodes may be added. `return`: a node is not ready, and may recover. */
 type Outlook = 'come' | 'return' | 'none';

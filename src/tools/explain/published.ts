@@ -1,4 +1,4 @@
-// Explanations and forecasts as programs get them, in JSON or from the library. Each note is a text.
+// Explanations and forecasts as programs get them, in JSON or from the library, with only texts.
 import { concernText, markedText, type Concern } from '../../core/base/pure/concern.ts';
 import type * as forecasts from './forecast.ts';
 import { isConcern, type Note } from './plan/reason.ts';

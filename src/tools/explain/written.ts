@@ -65,7 +65,7 @@ export function writeExplanation(
 }
 
 export function writeReasons(reasons: readonly planned.Reason[], write: WriteStep): Reason[] {
-  return reasons.map((reason) => ({
+  return reasons.map(({ lacks: _forPlanning, ...reason }) => ({
     ...reason,
     message: writeText(reason.message, write),
     opens: reason.opens.map(write),

@@ -31,13 +31,13 @@ export async function refuseLostDatabases(
     const finding: PodWithDataOutside = isOnPvc ? { ...found, look: 'found' } : found;
     examined.push(finding);
     if (actionsOn(finding).move !== 'refuse') continue;
-    const { message, action } = lossOnStop(pod, outside);
+    const { message, remedy } = lossOnStop(pod, outside);
     const unseen = operations.hasOwnFiles
       ? ''
       : '; a dry run does not look for its files on the PVC';
-    throw new OrdinalError('ORD_MOVE_REFUSED', message, { action: action + unseen });
+    throw new OrdinalError('ORD_MOVE_REFUSED', message, { action: remedy + unseen });
   }
   const [stray] = (await operations.findStrayDatabases?.(site, members)) ?? [];
-  if (stray) throw new OrdinalError('ORD_MOVE_REFUSED', stray.message, { action: stray.action });
+  if (stray) throw new OrdinalError('ORD_MOVE_REFUSED', stray.message, { action: stray.remedy });
   return warningsAmong(stopLossesOf(examined, 'move'));
 }

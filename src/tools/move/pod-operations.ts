@@ -6,7 +6,7 @@ import type { EmptinessResult } from '../../core/volume-guard/plan/judge-emptine
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { HookRun } from '../../core/workload/run-hook.ts';
 import type { FileSearch } from '../stops/find-own-files.ts';
-import type { Obstacle } from './plan/pre-move-state.ts';
+import type { StopObjection } from '../stops/plan/stop-facts.ts';
 import type { MoveCluster } from './site.ts';
 
 export interface CopyEndpoint {
@@ -57,7 +57,7 @@ export interface PodOperations {
   /** Whether the running database has its files on the PVCs. */
   readonly hasOwnFiles: (site: MoveCluster, search: FileSearch) => Promise<boolean>;
   /** Looks into the pods whose PVCs are empty, for database files that a stop would erase. */
-  findStrayDatabases?(site: MoveCluster, pods: readonly Pod[]): Promise<readonly Obstacle[]>;
+  findStrayDatabases?(site: MoveCluster, pods: readonly Pod[]): Promise<readonly StopObjection[]>;
   /** Lets the replicas of a Redis primary in this pod get its last write, before all stop. */
   pauseWrites?(site: MoveCluster, pod: Pod): Promise<void>;
   /** Nothing is written before the first pass. */

@@ -48,7 +48,7 @@ export async function findStrayDatabases(
       found.push({
         pod,
         message: `pod ${nameOf(pod)} loses its data when it stops, because it has no file on a PVC, and its container ${container.name} has database files outside its volumes: ${[...new Set(files)].join(', ')}`,
-        action:
+        remedy:
           'take a dump or a copy of that database first, then make the program write to the PVC, and load the data there',
       });
       break;

@@ -196,7 +196,10 @@ async function setThatDeletes(name: string) {
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: data-${name}-${ordinal}}
-spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, volumeName: ${name}${ordinal}}
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: 1Gi}}
+  volumeName: ${name}${ordinal}
 ---
 apiVersion: v1
 kind: Pod

@@ -49,7 +49,7 @@ function explain(sandbox: SandboxAbilities, refusal: string) {
   const finding = mainFinding(readMachineFacts(sandbox));
   const command = finding?.remedies[0];
   return {
-    why: finding?.problem.replace(', so pods cannot be sandboxed', '') ?? refusal,
+    why: finding?.cause ?? finding?.problem ?? refusal,
     remedy: command ? `\`${command}\`` : `see ${quotedOrdinal('doctor')}`,
   };
 }

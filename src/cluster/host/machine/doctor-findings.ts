@@ -5,17 +5,24 @@ import type { MachineFacts } from './machine-facts.ts';
 
 export interface Finding {
   readonly problem: string;
+  /** The problem without its effect, if that is that pods cannot be sandboxed. */
+  readonly cause?: string;
   /** Commands to run, or instructions if no command applies. */
   readonly remedies: readonly string[];
 }
 
 type Look = (facts: MachineFacts) => Finding | undefined;
 
+const noSandbox = (cause: string, where = '') => ({
+  problem: `${cause}, so pods cannot be sandboxed${where}`,
+  cause: cause + where,
+});
+
 const refusedByAppArmor: Look = ({ sandbox, isRoot, settings }) => {
   const isOn = settings['kernel.apparmor_restrict_unprivileged_userns'] === '1';
   if (sandbox.refusal === undefined || isRoot || !isOn) return undefined;
   return {
-    problem: 'AppArmor denies user namespaces to non-root users, so pods cannot be sandboxed',
+    ...noSandbox('AppArmor denies user namespaces to non-root users'),
     // The profile applies only to Ordinal's programs and this user (apparmor-profile.ts).
     remedies: [`${ordinalCommand('doctor', '--apparmor')} | sudo sh`],
   };
@@ -37,7 +44,7 @@ const refusedNamespaces: Look = ({ sandbox, isRoot, isContainer, settings }) => 
   const file = '/etc/sysctl.d/60-ordinal.conf';
   const where = isContainer ? ' (on the machine that runs this container)' : '';
   return {
-    problem: `the kernel denies user namespaces to non-root users, so pods cannot be sandboxed${where}`,
+    ...noSandbox('the kernel denies user namespaces to non-root users', where),
     remedies: [`echo ${name}=${allow} | sudo tee ${file} && sudo sysctl -p ${file}`],
   };
 };
@@ -57,7 +64,7 @@ const refusedInContainer: Look = ({ sandbox, isContainer, isFiltered }) => {
   const isTried = sandbox.missingTools.length === 0 || isFiltered;
   if (sandbox.refusal === undefined || !isContainer || !isTried) return undefined;
   return {
-    problem: 'this container is not allowed to create namespaces, so pods cannot be sandboxed',
+    ...noSandbox('this container is not allowed to create namespaces'),
     remedies: [`docker run ${DOCKER_OPTIONS} …   # or --privileged`],
   };
 };

@@ -64,7 +64,7 @@ function outOf(
   return {
     reason: `OutOf${resource}`,
     message:
-      `Pod was rejected: Node didn't have enough resource: ${resource}, ` +
+      `Node didn't have enough resource: ${resource}, ` +
       `requested: ${requested}, used: ${used}, capacity: ${capacity}`,
   };
 }
@@ -73,7 +73,7 @@ function forbiddenSysctl({ spec }: Pod): PodFailure | undefined {
   const names = (spec?.securityContext?.sysctls ?? []).map(({ name }) => sysctlName(name));
   const bad = names.find((name) => !safeSysctls.has(name));
   if (bad === undefined) return undefined;
-  const message = `Pod was rejected: forbidden sysctl: "${bad}" not allowlisted`;
+  const message = `forbidden sysctl: "${bad}" not allowlisted`;
   return { reason: 'SysctlForbidden', message };
 }
 
@@ -83,8 +83,13 @@ export function admitPod(
   others: readonly Pod[],
   allocatable: Readonly<Record<string, string>>,
 ): PodFailure | undefined {
+  const refused = objectionTo(pod, others, allocatable);
+  return refused && { ...refused, message: `Pod was rejected: ${refused.message}` };
+}
+
+const objectionTo: typeof admitPod = (pod, others, allocatable) => {
   if (pod.spec?.os?.name === 'windows') {
-    const message = "Pod was rejected: Failed to admit pod as the OS field doesn't match node OS";
+    const message = "Failed to admit pod as the OS field doesn't match node OS";
     return { reason: 'PodOSNotSupported', message };
   }
   const pods = Number(allocatable['pods'] ?? Infinity);
@@ -108,11 +113,11 @@ export function admitPod(
     });
   }
   if (portsCollide(pod, others)) {
-    const message = "Pod was rejected: Predicate NodePorts failed: node(s) didn't have free ports";
+    const message = "Predicate NodePorts failed: node(s) didn't have free ports";
     return { reason: 'NodePorts', message };
   }
   return forbiddenSysctl(pod);
-}
+};
 
 /**
  * Why a running pod cannot be resized to the resources that it requests: either not yet, or never
@@ -123,9 +128,8 @@ export function admitResize(
   others: readonly Pod[],
   allocatable: Readonly<Record<string, string>>,
 ): PodFailure | undefined {
-  const alone = admitPod(pod, [], allocatable);
-  const refused = alone ?? admitPod(pod, others, allocatable);
+  const alone = objectionTo(pod, [], allocatable);
+  const refused = alone ?? objectionTo(pod, others, allocatable);
   if (refused === undefined) return undefined;
-  const message = refused.message.replace('Pod was rejected: ', '');
-  return { reason: alone === undefined ? 'Deferred' : 'Infeasible', message };
+  return { reason: alone === undefined ? 'Deferred' : 'Infeasible', message: refused.message };
 }

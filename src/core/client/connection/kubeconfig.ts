@@ -179,14 +179,19 @@ function collect(
 function entryOf(entries: Map<string, Entry>, what: string, name: string): Entry {
   const entry = entries.get(name);
   if (entry !== undefined) return entry;
-  const known = [...entries.keys()].join(', ') || 'none';
-  throw new OrdinalError(
-    'ORD_KUBECONFIG',
-    `kubeconfig has no ${what} "${name}" (it has: ${known})`,
-    {
-      action: 'correct the name, or select another file with --kubeconfig',
-    },
-  );
+  throw new MissingEntry(what, name, [...entries.keys()]);
+}
+
+export class MissingEntry extends OrdinalError {
+  /** Such as `context`. */
+  readonly type: string;
+
+  constructor(type: string, name: string, known: readonly string[]) {
+    const message = `kubeconfig has no ${type} "${name}" (it has: ${known.join(', ') || 'none'})`;
+    const action = 'correct the name, or select another file with --kubeconfig';
+    super('ORD_KUBECONFIG', message, { action });
+    this.type = type;
+  }
 }
 
 function clusterConnection(cluster: Entry): HttpConnection {

@@ -1,10 +1,10 @@
 // A WebSocket to an API server.
 import type { WebSocket } from 'ws';
 import { isLoopback } from '../../api/meta/ip-address.ts';
-import { errorMessage } from '../../base/errors.ts';
 import type { HttpConnection } from './http-transport.ts';
 import { refusalOf } from './refusal.ts';
 import { socketOptions } from './socket-options.ts';
+import { UpgradeRefused } from './upgrade-refused.ts';
 
 const noMask = (mask: Buffer) => void mask.fill(0);
 
@@ -38,7 +38,7 @@ export async function openSocket(
     const fail = (reason: unknown) => {
       // Ignore the second, less informative error that terminating the handshake emits.
       socket.on('error', () => {});
-      socket.emit('error', new Error(`${errorMessage(reason)} (HTTP ${code})`));
+      socket.emit('error', new UpgradeRefused(reason, code));
       socket.terminate();
     };
     refusalOf(response).then(fail, fail);

@@ -2,11 +2,11 @@
 // for requests. A credential plugin that states no expiry is asked again only in this way.
 import { StatusError } from '../../api/meta/status-error.ts';
 import { systemClock } from '../../base/clock.ts';
-import { errorMessage } from '../../base/errors.ts';
 import type { HttpConnection } from './http-transport.ts';
+import { isRefusedWith } from './upgrade-refused.ts';
 
 const isUnauthorized = (error: unknown) =>
-  error instanceof StatusError ? error.code === 401 : errorMessage(error).endsWith('(HTTP 401)');
+  error instanceof StatusError ? error.code === 401 : isRefusedWith(error, 401);
 
 export async function renewingIfRefused<T>(
   { refused }: HttpConnection,

@@ -30,12 +30,12 @@ import { isFullTarget } from '../storage/full-target.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './snapshots/backup-snapshots.ts';
 import { snapshotClasses } from './snapshots/snapshot-classes.ts';
-import { snapshotError, WITHOUT_SNAPSHOTS_ADVICE, type OnFailure } from './snapshots/snapshots.ts';
+import { snapshotError, SnapshotFailed, type OnFailure } from './snapshots/snapshots.ts';
 import { backUpWithoutSnapshots } from './stopped/backup-stopped.ts';
 import { copyWhileInUse } from './stopped/copy-directly.ts';
 import { claimsWithDowntime, type DowntimeOptions } from './stopped/copy-or-stop.ts';
 import { claimsOfSameApplications } from './stopped/plan-copies.ts';
-import { CannotRestart, REPAIR_MEMBER_ADVICE } from './stopped/stop-errors.ts';
+import { CannotRestart, MemberLeftOut } from './stopped/stop-errors.ts';
 import { stopSplitDatabases } from './stopped/stop-split-databases.ts';
 import { discardVolumes } from './writing/write-volumes.ts';
 
@@ -159,13 +159,11 @@ async function dropUnconfirmed(
 
 /**
  * True if the failed volume must not be retried. This includes a failed hook, because running it
- * twice may be unsafe.
+ * twice may be unsafe, and an unready member, because the others would only be stopped again.
  */
 const isPermanent = (error: unknown) =>
-  error instanceof OrdinalError &&
-  (error.code === 'ORD_BACKUP_HOOK' ||
-    error instanceof CannotRestart ||
-    [WITHOUT_SNAPSHOTS_ADVICE, REPAIR_MEMBER_ADVICE].includes(error.action ?? ''));
+  (error instanceof OrdinalError && error.code === 'ORD_BACKUP_HOOK') ||
+  [CannotRestart, MemberLeftOut, SnapshotFailed].some((type) => error instanceof type);
 
 function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure): boolean {
   try {

@@ -7,6 +7,7 @@ import { isSet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
+import { asDoubt, type Concern } from '../../../core/base/pure/concern.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { memberOf, type MemberBlueprint } from '../../../core/volume-copy/plan/member.ts';
@@ -46,7 +47,7 @@ export async function runTrialCopy(
 ): Promise<void> {
   const { backup, original: set, namespace: name, withoutIsolation, apiUsers } = attempt;
   const leak = isolationLeakOf(attempt.wanted);
-  if (leak && !withoutIsolation) throw notIsolated(leak);
+  if (leak && !withoutIsolation) throw new NotIsolated(asDoubt('reaches-original', leak));
   const { client } = cluster;
   const provisionsAll = attempt.storageClass === undefined;
   const placed = provisionsAll
@@ -142,7 +143,7 @@ async function isolateTrialCopy(
     return { wanted };
   }
   const doubt = await isolateAndCheck(cluster, isolation, work);
-  if (doubt) throw notIsolated(doubt);
+  if (doubt) throw new NotIsolated(doubt);
   const place = { namespace: isolation.scratch.name, name: isolation.policy };
   const gated = await withStartGate(cluster.client, place, wanted);
   if (gated.caveat) work.warn(`warning: ${gated.caveat}`);
@@ -175,9 +176,14 @@ async function dropVolumesAfterwards(
   await deleteRetainedVolumes(client, { claims, volumes, isTemporary }, work);
 }
 
-function notIsolated(reason: string): OrdinalError {
-  const message = `the copy would not be isolated from the original: ${reason}`;
-  const action =
-    'add --without-isolation only if the copy cannot reach the original or never connects to it';
-  return new OrdinalError('ORD_VERIFY_ISOLATION', message, { action });
+export class NotIsolated extends OrdinalError {
+  readonly rule: string;
+
+  constructor({ rule, message }: Concern) {
+    super('ORD_VERIFY_ISOLATION', `the copy would not be isolated from the original: ${message}`, {
+      action:
+        'add --without-isolation only if the copy cannot reach the original or never connects to it',
+    });
+    this.rule = rule;
+  }
 }

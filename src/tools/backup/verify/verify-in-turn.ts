@@ -6,10 +6,10 @@ import { describeBackups } from '../format/backup-description.ts';
 import { backupScopeOf } from '../format/backup-format.ts';
 import { readClusterIdentity, clusterOriginOf } from '../format/cluster-id.ts';
 import { matchesAnyNamespace } from '../plan/namespace-patterns.ts';
-import { POLICIES_NOT_ENFORCED_TEXT } from '../restore/isolated/isolation.ts';
 import { nextNamespaces } from '../retention/next-namespaces.ts';
 import { hasRules } from '../retention/retention.ts';
 import { openLocation } from '../storage/open-location.ts';
+import { NotIsolated } from './try-copy.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
 
 /**
@@ -38,8 +38,8 @@ export async function verifyNextNamespace(
       work.signal.throwIfAborted();
       // If NetworkPolicies are not enforced, the loop ends too, because no other namespace could be
       // isolated either.
-      if (result !== 'inconclusive' || errorMessage(error).endsWith(POLICIES_NOT_ENFORCED_TEXT))
-        throw error;
+      const isOfCluster = error instanceof NotIsolated && error.rule === 'policies-not-enforced';
+      if (result !== 'inconclusive' || isOfCluster) throw error;
       work.warn(errorMessage(error));
       inconclusive.push(namespace);
     }

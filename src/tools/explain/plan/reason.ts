@@ -12,6 +12,8 @@ export interface Step<C = Command> {
   readonly how: string;
   /** Commands that perform the step or show more detail. */
   readonly commands: readonly C[];
+  /** The step only says that nothing has to be done. It is not written. */
+  readonly isIdle?: true;
 }
 
 /** One reason why an object waits. */
@@ -36,6 +38,8 @@ export interface Reason<C = Command> {
   readonly byItself: boolean;
   /** The pod template is the cause, so the remedy is to change it. */
   readonly ofTemplate?: true;
+  /** The Secret or ConfigMap that the pod lacks, as `secret/login`. It is not written. */
+  readonly lacks?: string;
 }
 
 /** One member of a set, or a range of adjacent members in the same state. */
@@ -141,7 +145,8 @@ export function reasonAbout(part: KubernetesObject, name: string, reason: Reason
 
 interface ReasonParts extends Partial<Omit<Reason, 'since' | 'opens' | 'opensAt'>> {
   readonly message: string;
-  readonly opens: string;
+  /** Absent if no action is needed. */
+  readonly opens?: string;
   readonly commands?: readonly Command[];
   readonly since?: string | undefined;
   readonly opensAt?: string | undefined;
@@ -154,7 +159,11 @@ export function makeReason(reason: string, parts: ReasonParts): Reason {
     reason,
     byItself: false,
     ...rest,
-    opens: [{ how: opens, commands }],
+    opens: [
+      opens === undefined
+        ? { how: 'no action is needed', commands, isIdle: true }
+        : { how: opens, commands },
+    ],
     ...(since === undefined ? {} : { since }),
     ...(opensAt === undefined ? {} : { opensAt }),
   };

@@ -60,7 +60,14 @@ export class BuildError extends OrdinalError {}
 export const buildError = (message: string, action?: string) =>
   new BuildError('ORD_CHECK_INPUT', message, action === undefined ? {} : { action });
 
+const INSTALL = 'install it, or pass rendered manifests with -f';
+
+export class HelmMissing extends OrdinalError {
+  constructor() {
+    super('ORD_CHECK_INPUT', '--chart needs helm, which is not on the PATH', { action: INSTALL });
+  }
+}
+
 export function notInstalled(need: string): OrdinalError {
-  const action = 'install it, or pass rendered manifests with -f';
-  return inputError(`${need}, which is not on the PATH`, action);
+  return inputError(`${need}, which is not on the PATH`, INSTALL);
 }

@@ -109,7 +109,7 @@ export async function renderCharts(
     ...common,
     crds: crdsInUse(next.crds, latest),
     ...(upgrade instanceof OrdinalError
-      ? { refusal: upgrade.message.replace(/^helm cannot render the chart .*?: /, '') }
+      ? { refusal: typeof upgrade.cause === 'string' ? upgrade.cause : upgrade.message }
       : { upgraded: upgrade.objects }),
     current: old ? second : installed.objects,
     ...(old ? { previous: installed.objects, previousCrds } : { repeated: second }),

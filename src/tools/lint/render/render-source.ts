@@ -4,13 +4,13 @@ import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import { isJsonObject, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { otherResources } from '../../../core/api/other-resources.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import type { ToolOutcome } from '../../../core/shell/run-tool.ts';
 import { redact } from '../../catalog/plan/hide-secrets.ts';
 import { definedKindOf } from '../plan/object-names.ts';
 import {
-  buildError,
-  inputError,
+  BuildError,
   type ApplicationSource,
   type ChartSource,
   type ProcessContext,
@@ -56,6 +56,7 @@ export async function templateChart(
   return source.postRender?.(outcome.stdout) ?? outcome.stdout;
 }
 
+/** Its `cause` is what Helm says. */
 export function renderError(source: ChartSource, outcome: ToolOutcome) {
   const problem = redact(helmProblem(outcome), secretTextsOf(source));
   const action = /requires kubeVersion/.test(problem)
@@ -65,7 +66,8 @@ export function renderError(source: ChartSource, outcome: ToolOutcome) {
       : undefined;
   const message = `helm cannot render the chart ${basename(source.chart)}: ${problem}`;
   // A missing version or API is not a fault of the chart, because the user's cluster may have it.
-  return action === undefined ? buildError(message) : inputError(message, action);
+  const Type = action === undefined ? BuildError : OrdinalError;
+  return new Type('ORD_CHECK_INPUT', message, { action, cause: problem });
 }
 
 /** Reads what helm has rendered. */

@@ -2,8 +2,8 @@
 import { devNull } from 'node:os';
 import { runTool, type ToolOutcome } from '../../../core/shell/run-tool.ts';
 import {
+  HelmMissing,
   inputError,
-  notInstalled,
   type ChartSource,
   type ProcessContext,
 } from './application-source.ts';
@@ -27,7 +27,7 @@ export async function runHelm(
       throw inputError(`helm ${args[0]} did not finish within ${HELM_MINUTES_MAX} minutes`);
     },
   );
-  if (!outcome) throw notInstalled('--chart needs helm');
+  if (!outcome) throw new HelmMissing();
   return outcome;
 }
 

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { RenderedApplication } from '../plan/repository/rendered-application.ts';
-import { BuildError } from '../render/application-source.ts';
+import { BuildError, HelmMissing } from '../render/application-source.ts';
 import { renderCharts } from '../render/lint-sources.ts';
 import { isRelease, type RenderOutput, type Release } from './application.ts';
 import { asFailure } from './deployment.ts';
@@ -158,10 +158,12 @@ async function rendered(release: Release, renders: Renders): Promise<RenderResul
 }
 
 export function failedRenderResult(error: OrdinalError, { workspace }: Revision): RenderResult {
-  const text = withoutLogin(error.message)
+  // The user of a repository has passed no option for the chart.
+  const message =
+    error instanceof HelmMissing ? 'it needs helm, which is not on the PATH' : error.message;
+  const text = withoutLogin(message)
     .replaceAll(workspace.folder, '')
     .replaceAll(/\/(render|values)-\w{6}\//g, '')
-    .replace('--chart needs helm', 'it needs helm')
     .replaceAll(/\s+/g, ' ');
   const failure = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text;
   return { objects: [], failure, cannotBeBuilt: error instanceof BuildError };

@@ -321,7 +321,7 @@ function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): Mo
   const [reason] = pods.flatMap((stopping) =>
     reasonsAgainstStop({ pod: stopping, claims }, ['claim-being-deleted']),
   );
-  if (reason) return { type: 'refuse', message: reason.message, action: reason.action, side: from };
+  if (reason) return { type: 'refuse', message: reason.message, action: reason.remedy, side: from };
   const copy = copyOf(claims, progress);
   if (claims.length > 0 && !claims.some(isReadWriteOncePod) && copy !== 'close') {
     if (copy === 'none') return { type: 'open-copy', transfer };

@@ -98,7 +98,7 @@ function ofSource(survey: PreMoveState): Found[] {
       'delete it, and create it in the target cluster after the move',
     ],
     going && [`${nameOf(going)} is still being removed`, 'wait until the set has scaled down'],
-    old && [old.message, old.action],
+    old && [old.message, old.remedy],
     shared !== undefined &&
       members.length > 1 && [
         `all members use the PVC ${shared}, which can be in only one cluster`,

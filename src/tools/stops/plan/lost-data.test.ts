@@ -35,7 +35,7 @@ function lossOf(status: object, parts: ServerParts = {}) {
 test('a running database outside its PVC would lose its data, so it needs a dump first', () => {
   expect(lossOf({ state: { running: {} } })).toMatchObject({
     message: expect.stringMatching(/db-0 loses its data .*\/var\/lib\/postgresql\/data/),
-    action: expect.stringMatching(/^take a dump .* then mount the PVC .*[^.], and load the dump$/),
+    remedy: expect.stringMatching(/^take a dump .* then mount the PVC .*[^.], and load the dump$/),
     isGuess: false,
   });
   expect(reasonsAgainstStop({ pod: { metadata } as Pod }, ['data-not-on-pvc'])).toEqual([]);

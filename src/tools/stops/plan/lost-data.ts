@@ -17,7 +17,7 @@ export const dataNotOnPvc: StopCheck = ({ pod, outside }) =>
 
 export const lossOnStop = (pod: Pod, outside: DataOutside): StopObjection => ({
   message: `pod ${nameOf(pod)} ${outside.isCertain ? 'loses' : 'probably loses'} its data when it stops, because ${locationText(outside)}`,
-  action: correctionOf(outside),
+  remedy: correctionOf(outside),
   isGuess: !outside.isCertain,
 });
 
@@ -45,7 +45,7 @@ export const claimsBeingDeleted: StopCheck = ({ pod, claims = [] }) => {
   return (
     terminating && {
       message: `pod ${keyOf(pod)} is not stopped, because its PVC ${nameOf(terminating)} is being deleted and would lose its data`,
-      action: `run ${quotedCommand('ordinal', 'why', '-n', namespaceOf(pod))} for how to keep that data`,
+      remedy: `run ${quotedCommand('ordinal', 'why', '-n', namespaceOf(pod))} for how to keep that data`,
     }
   );
 };

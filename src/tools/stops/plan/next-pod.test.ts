@@ -4,7 +4,7 @@ import type { Node, PersistentVolume, Pod } from '../../../core/api/generated/ty
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isRollback } from './next-pod.ts';
 import type { StopFacts } from './stop-facts.ts';
-import { reasonsAgainstStop, type StopConcern } from './stop-reasons.ts';
+import { reasonsAgainstStop, type StopRule } from './stop-reasons.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);
 const ago = (seconds: number) => new Date(NOW_MS - seconds * 1000).toISOString();
@@ -34,8 +34,7 @@ function podOf(revision: string, { ready = true, seconds = 5, restarts = [0], ow
   } as unknown as Pod;
 }
 
-const reasonOf = (concern: StopConcern, facts: StopFacts) =>
-  reasonsAgainstStop(facts, [concern])[0];
+const reasonOf = (rule: StopRule, facts: StopFacts) => reasonsAgainstStop(facts, [rule])[0];
 
 test('a command that always applies the template stops only members that already have it', () => {
   const reason = (pod: Pod, set?: AnySet) => reasonOf('outdated-template', { pod, set });
@@ -93,16 +92,16 @@ describe('a healthy member that would return with another template', () => {
 
   test('comes with the command that rolls back to its own revision', () => {
     const revisions = ['new', 'old'].map((name, at) => ({ metadata: { name }, revision: 8 - at }));
-    expect(reason([STUCK], { revisions: revisions as never })?.action).toContain(
+    expect(reason([STUCK], { revisions: revisions as never })?.remedy).toContain(
       '`kubectl rollout undo statefulset/db --to-revision=7 -n shop`',
     );
-    expect(reason([STUCK], { set: setOf({ kind: 'OrdinalSet' }) })?.action).toContain(
+    expect(reason([STUCK], { set: setOf({ kind: 'OrdinalSet' }) })?.remedy).toContain(
       '`ordinal rollout undo ordinalset/db -n shop`',
     );
   });
 
   test('waits for a rollback that is under way, and advises no second one', () => {
-    expect(reason([], { pod: next, next: old, pods: [next] })?.action).toBe(
+    expect(reason([], { pod: next, next: old, pods: [next] })?.remedy).toBe(
       'let the rollback finish first',
     );
     expect(isRollback({ set: setOf(), pod: old })).toBe(false);
@@ -159,7 +158,7 @@ describe('a member on node a', () => {
   test('keeps running if its node is cordoned or tainted, and no other node takes it', () => {
     expect(reason([CORDONED], { data: volumeOn() })).toMatchObject({
       message: expect.stringMatching(/no other node takes it, .* node a, which is cordoned/),
-      action: 'run `kubectl uncordon a` first',
+      remedy: 'run `kubectl uncordon a` first',
     });
     expect(reason([tainted('NoSchedule')])?.message).toContain('taint repair it does not tolerate');
     expect(reason([CORDONED, nodeOf('b')], {}, { nodeSelector: { host: 'a' } })).toBeDefined();

@@ -23,7 +23,7 @@ export const outdatedTemplate: StopCheck = ({ pod, set }) => {
   if (!set || revisionOf(pod) === (set.status?.updateRevision ?? '')) return undefined;
   return {
     message: `${nameOf(pod)} is not up to date, and would start with the new template`,
-    action: 'finish the rollout, or undo it',
+    remedy: 'finish the rollout, or undo it',
   };
 };
 
@@ -41,7 +41,7 @@ export const unprovenTemplate: StopCheck = (facts) => {
   if (!isUnproven) return undefined;
   return {
     message: `the rollout of ${set.kind} ${keyOf(set)} has not finished, and the healthy ${nameOf(pod)} would return with a template that does not work so far`,
-    action: isRollback(facts) ? 'let the rollback finish first' : rollbackAdvice(set, facts),
+    remedy: isRollback(facts) ? 'let the rollback finish first' : rollbackAdvice(set, facts),
     isTransient: !failing.some((candidate) => staysUnready(candidate, nowMs)),
   };
 };
@@ -70,9 +70,9 @@ function rollbackAdvice(set: AnySet, { pod, revisions }: StopFacts): string {
   return `roll back first, with ${undo} or in the tool that manages the set`;
 }
 
-const cannotStart = (pod: Pod, { message, action }: StopObjection): StopObjection => ({
+const cannotStart = (pod: Pod, { message, remedy }: StopObjection): StopObjection => ({
   message: `${nameOf(pod)} could not start again if it were stopped: ${message}`,
-  action,
+  remedy,
 });
 
 /** Each required Secret, ConfigMap or key that is known to be missing. */
@@ -85,13 +85,13 @@ export function configLacksOf(
     if (found === undefined) return [];
     if (found === null) {
       const message = `it needs ${kind} ${name}, which does not exist`;
-      return { message, action: `create that ${kind} first` };
+      return { message, remedy: `create that ${kind} first` };
     }
     return keys
       .filter((key) => !Object.hasOwn({ ...found.data, ...found.binaryData }, key))
       .map((key) => ({
         message: `${kind} ${name} lacks the key ${key}`,
-        action: 'add that key first',
+        remedy: 'add that key first',
       }));
   });
 }
@@ -135,11 +135,11 @@ export function nodeObstacle({ spec }: Pod, node: Node): StopObjection | undefin
   return taint.key === CORDON.key
     ? {
         message: `node ${name}, which is cordoned`,
-        action: `run ${quotedCommand('kubectl', 'uncordon', name)} first`,
+        remedy: `run ${quotedCommand('kubectl', 'uncordon', name)} first`,
       }
     : {
         message: `node ${name}, whose taint ${taint.key} it does not tolerate`,
-        action: 'wait until that taint is gone, or remove it',
+        remedy: 'wait until that taint is gone, or remove it',
       };
 }
 

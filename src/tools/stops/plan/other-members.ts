@@ -63,9 +63,9 @@ export const membersElsewhere: StopCheck = (facts) => {
   const { set, pod, isLeader } = facts;
   const { elsewhere, isAwaited, localCount } = othersOf(facts);
   if (!set || elsewhere.length === 0) return undefined;
-  const because = (reason: string, action: string): StopObjection => ({
+  const because = (reason: string, remedy: string): StopObjection => ({
     message: `${nameOf(pod)} cannot be stopped, because ${reason}. The members in other clusters (${elsewhere.join(', ')}) do not count, since a backup there could stop one at the same time`,
-    action,
+    remedy,
   });
   const needed = neededBy(set);
   if (isUp(pod) && localCount < needed)
@@ -92,7 +92,7 @@ export const membersElsewhere: StopCheck = (facts) => {
 
 const awaiting = (names: readonly string[]): StopObjection => ({
   message: `${names.join(', ')} must be ready first`,
-  action: 'run `ordinal why` for the unready member',
+  remedy: 'run `ordinal why` for the unready member',
 });
 
 /**
@@ -116,7 +116,7 @@ export const otherMembers: StopCheck = (facts) => {
   if (readyCount < needed) {
     return {
       message: `minAvailable needs ${needed} other ready members, and there are ${readyCount}`,
-      action: 'let minAvailable allow one member to be down',
+      remedy: 'let minAvailable allow one member to be down',
     };
   }
   const isBlocked =

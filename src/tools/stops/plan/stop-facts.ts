@@ -32,11 +32,12 @@ export interface StopFacts extends Partial<ObservedObjects> {
   readonly outside?: DataOutside | undefined;
 }
 
+/** What a check finds. Its table adds the other fields of the concern. */
 export interface StopObjection {
   /** A clause that names the pod. */
   readonly message: string;
   /** What the user can do about it. */
-  readonly action: string;
+  readonly remedy: string;
   /** The objection may end by itself, so a command waits for a while. */
   readonly isTransient?: boolean;
   /** It rests on a guess, and its message says so. */

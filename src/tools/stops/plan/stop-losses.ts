@@ -29,14 +29,14 @@ export function stopLossesOf(
     if (action !== 'none') append(alike, key, finding);
   }
   return [...alike.values()].map(([first, ...others]) => {
-    const { message, action, isGuess } = lossOnStop(first!.pod, first!.outside);
+    const { message, remedy, isGuess } = lossOnStop(first!.pod, first!.outside);
     const names = abbreviatedList(others.map(({ pod }) => nameOf(pod)));
     const same = names && `. The same holds for ${names}`;
     const basis = isGuess ? '' : basisText(first!);
     const concernOf = actionsOn(first!)[command] === 'warn' ? asWarning : asLoss;
     return concernOf(RULE, `${message}${basis}${same}`, {
       object: `pod/${nameOf(first!.pod)}`,
-      remedy: `To keep the data, ${action} [${RULE}]`,
+      remedy: `To keep the data, ${remedy} [${RULE}]`,
     });
   });
 }

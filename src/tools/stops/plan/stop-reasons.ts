@@ -1,4 +1,6 @@
 // The one answer to "may this member stop?". Each command asks for the reasons that concern it.
+import { nameOf } from '../../../core/api/meta/object.ts';
+import type { Concern } from '../../../core/base/pure/concern.ts';
 import { claimsBeingDeleted, dataNotOnPvc } from './lost-data.ts';
 import { missingConfig, noNode, outdatedTemplate, unprovenTemplate } from './next-pod.ts';
 import { otherMembers } from './other-members.ts';
@@ -17,19 +19,19 @@ const CHECKS = {
   'other-members': otherMembers,
 } satisfies Record<string, StopCheck>;
 
-export type StopConcern = keyof typeof CHECKS;
+export type StopRule = keyof typeof CHECKS;
 
-export interface StopReason extends StopObjection {
-  readonly concern: StopConcern;
-}
+/** The other rules threaten only the application's availability, which is a doubt. */
+const OF_LOSS: readonly StopRule[] = ['data-not-on-pvc', 'claim-being-deleted'];
 
-/** The reasons come in the order of `concerns`. */
-export function reasonsAgainstStop(
-  facts: StopFacts,
-  concerns: readonly StopConcern[],
-): StopReason[] {
-  return concerns.flatMap((concern) => {
-    const objection = CHECKS[concern](facts);
-    return objection ? { ...objection, concern } : [];
+export type StopReason = Concern & StopObjection;
+
+/** The reasons come in the order of `rules`. */
+export function reasonsAgainstStop(facts: StopFacts, rules: readonly StopRule[]): StopReason[] {
+  const object = `pod/${nameOf(facts.pod)}`;
+  return rules.flatMap((rule) => {
+    const objection = CHECKS[rule](facts);
+    const severity = OF_LOSS.includes(rule) ? 'loss' : 'doubt';
+    return objection ? { ...objection, rule, severity, object } : [];
   });
 }

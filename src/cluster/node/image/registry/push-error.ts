@@ -5,18 +5,19 @@ import type { ImagePullError } from './pull-error.ts';
 import type { RegistryFailure } from './registry-failure.ts';
 
 export function pushError(reference: ImageReference, error: ImagePullError): OrdinalError {
-  const { denied, notFound, advice, statusCode } = error.cause as RegistryFailure;
+  const { denied, notFound, advice, statusCode, answer, message } = error.cause as RegistryFailure;
   const name = formatReference(reference);
   const said = error.message.slice(`${name}: `.length);
+  const because = (cause: string) => `${cause} (${answer})${said.slice(message.length)}`;
   const fail = (reason: string, action: string) =>
     new OrdinalError('ORD_IMAGE_PUSH', `cannot push ${name}: ${reason}`, { action, cause: error });
   if (denied) {
     const refusal =
       statusCode === 403
-        ? 'the registry denied access; a push also needs read access, to check that its tag is free '
-        : 'the registry refused the login ';
+        ? 'the registry denied access; a push also needs read access, to check that its tag is free'
+        : 'the registry refused the login';
     return fail(
-      said.replace(/^[^(]*/, refusal),
+      because(refusal),
       `log in as a user who may read and write ${reference.repository}, and check that this repository exists; see "Registry logins" in docs/reference/controller.md`,
     );
   }
@@ -29,7 +30,7 @@ export function pushError(reference: ImageReference, error: ImagePullError): Ord
   }
   if (notFound) {
     return fail(
-      said.replace(/^not found/, 'the repository does not exist'),
+      because('the repository does not exist'),
       `create the repository ${reference.repository} in the registry, or correct --tag`,
     );
   }

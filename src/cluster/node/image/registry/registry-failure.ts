@@ -7,6 +7,8 @@
 export type FailureKind = 'missing' | 'unreachable' | 'failing' | 'invalid';
 
 export interface FailureDetails {
+  /** The host and its own words, for a denial and for a missing image. */
+  readonly answer?: string;
   /** The registry said 404. */
   readonly notFound?: boolean;
   /** The status was 401 or 403. Anonymous users also get that for images that do not exist. */
@@ -26,6 +28,7 @@ export class RegistryFailure extends Error {
   readonly notFound: boolean;
   readonly denied: boolean;
   readonly statusCode: number | undefined;
+  readonly answer: string | undefined;
   readonly advice: string | undefined;
   readonly retryAfterMs: number | undefined;
 
@@ -37,6 +40,7 @@ export class RegistryFailure extends Error {
     this.notFound = notFound;
     this.denied = denied;
     this.statusCode = details.statusCode;
+    this.answer = details.answer;
     this.advice = advice;
     this.retryAfterMs = retryAfterMs;
   }

@@ -51,7 +51,11 @@ export async function failureOf(
   const said = `${url.host}: ${text || `status ${statusCode}`}`;
   if (statusCode === 404) {
     const advice = 'Check the name and the tag.';
-    return new RegistryFailure('missing', `not found (${said})`, { notFound: true, advice });
+    return new RegistryFailure('missing', `not found (${said})`, {
+      notFound: true,
+      advice,
+      answer: said,
+    });
   }
   if (statusCode === 401 || statusCode === 403) return deniedFailure(host, said, statusCode);
   if (statusCode === 407) {
@@ -81,6 +85,7 @@ function deniedFailure(host: string, said: string, statusCode: number): Registry
   const rule = 'pull access denied, repository does not exist or may require authorization';
   return new RegistryFailure('missing', `${rule} (${said})`, {
     denied: true,
+    answer: said,
     statusCode,
     advice: `Check the name; for a private image, log in (${login}) or specify an imagePullSecret.`,
   });

@@ -140,14 +140,11 @@ export function backupFinder(
   };
 }
 
-const TOO_OLD = 'It is also older than';
-
 /** Removes duplicates. A copy is reported as too old only if there is no recent one of its kind. */
 function sentencesOf(doubts: readonly DoubtfulBackup[]): string[] {
   const all = new Set(doubts.map(({ doubt }) => doubt));
-  return [...all].filter(
-    (text) => !text.includes(TOO_OLD) || !all.has(text.split(` ${TOO_OLD}`)[0] ?? ''),
-  );
+  const told = doubts.filter(({ ifRecent }) => ifRecent === undefined || !all.has(ifRecent));
+  return [...new Set(told.map(({ doubt }) => doubt))];
 }
 
 /** Returns why a copy does not count. */
@@ -173,7 +170,10 @@ function copyChecker(inventory: Inventory, nowMs: number) {
     if (unconfirmed === undefined) return undefined;
     return copy.isRecent
       ? { doubt: unconfirmed, proof: 'absent', isSplit: !copy.unconfirmed && !copy.isOfLiveFiles }
-      : { doubt: `${unconfirmed} ${TOO_OLD} the limit of ${humanDuration(copy.limitMs)}.` };
+      : {
+          doubt: `${unconfirmed} It is also older than the limit of ${humanDuration(copy.limitMs)}.`,
+          ifRecent: unconfirmed,
+        };
   };
 }
 

@@ -43,6 +43,8 @@ export interface BackupCopy {
 export interface DoubtfulBackup {
   /** Why it does not count, as a whole sentence. */
   readonly doubt: string;
+  /** For a copy that is also too old: the doubt that a recent copy of its kind would have. */
+  readonly ifRecent?: string;
   /**
    * The copy may be a backup, but the proof is not in the cluster's objects, or could not be read.
    */

@@ -6,6 +6,7 @@ import { allOrFirstError } from '../../../../core/base/all-or-first-error.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import { systemRandom } from '../../../../core/base/random.ts';
+import { isRefusedWith } from '../../../../core/client/connection/upgrade-refused.ts';
 import { StreamFailure } from '../../../../core/client/exec-stream.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -209,8 +210,8 @@ async function run(cluster: OpenCluster, call: Call, work: OperationContext) {
   throw new OrdinalError('ORD_BACKUP_HOOK', message, { action });
 }
 
-/** Only these failures prove that the hook has not started, so that it may be tried again. */
-const NOT_STARTED = /\(HTTP 50[03]\)$|pod does not exist|^connect E|before secure TLS connection/;
+/** Only these failures, HTTP 500 and 503 prove that the hook has not started, and may run again. */
+const NOT_STARTED = /pod does not exist|^connect E|before secure TLS connection/;
 
 /** Returns why the hook has failed, or false. */
 async function tryHook({ client, connection }: OpenCluster, call: Call, work: OperationContext) {
@@ -237,7 +238,9 @@ async function tryHook({ client, connection }: OpenCluster, call: Call, work: Op
     return exitCode !== 0 && hookFailure({ exitCode, output });
   } catch (error) {
     if (deadline.aborted) return `timed out after ${humanDuration(timeoutMs)}`;
-    const isUnsent = error instanceof StreamFailure && NOT_STARTED.test(error.message);
+    const isUnsent =
+      error instanceof StreamFailure &&
+      (isRefusedWith(error, 500, 503) || NOT_STARTED.test(error.message));
     if (isUnsent || !(signal.aborted || error instanceof StreamFailure)) call.running = undefined;
     throw isUnsent ? new ServerUnavailableError(error) : error;
   }

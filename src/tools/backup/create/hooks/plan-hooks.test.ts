@@ -50,6 +50,7 @@ it("warns of Velero's restore hooks", () => {
     [
       expect.stringContaining('StatefulSet shop/db-0 has in post.hook.restore.velero.io/command'),
       expect.any(String),
+      expect.objectContaining({ rule: 'restore-hooks', severity: 'warning' }),
     ],
   ]);
 });

@@ -64,9 +64,6 @@ const MISCONFIGURED = /snapshot ?class|CSI PersistentVolumeSource/i;
  */
 const NO_STATUS_MS = 60_000;
 
-export const WITHOUT_SNAPSHOTS_ADVICE =
-  'use --without-snapshots, which stops one member at a time to copy its volumes';
-
 /**
  * Either the PVCs of one set, whose snapshots should be taken at the same moment, or a single PVC.
  */
@@ -298,7 +295,7 @@ async function awaitSnapshot(
     if (status?.readyToUse || (isCutEnough && status?.creationTime)) return seen;
     const nowMs = monotonicMs(systemClock);
     if (status === undefined && nowMs - beganMs > NO_STATUS_MS) {
-      throw failure(source, 'no snapshot controller has handled the request');
+      throw new SnapshotFailed(source, 'no snapshot controller has handled the request');
     }
     message = status?.error?.message;
     // The snapshot controller clears an error only when the snapshot is ready, after its upload.
@@ -307,7 +304,8 @@ async function awaitSnapshot(
     if (message === undefined || nowMs - (failedMs ?? nowMs) < FINAL_ERROR_MS) return undefined;
     // The error of a third-party CSI driver is not final, because the request is retried.
     const isFinal = isOwnDriver || MISCONFIGURED.test(message);
-    if (isFinal || nowMs - (failedMs ?? nowMs) > timeoutOf(work)) throw failure(source, message);
+    if (isFinal || nowMs - (failedMs ?? nowMs) > timeoutOf(work))
+      throw new SnapshotFailed(source, message);
     if (!isReported) work.warn(`the snapshot of ${source} is being retried: ${message}`);
     isReported = true;
     return undefined;
@@ -322,11 +320,14 @@ async function awaitSnapshot(
 }
 
 export const snapshotError = (claim: PersistentVolumeClaim, reason: string) =>
-  failure(`PVC ${keyOf(claim)}`, reason);
+  new SnapshotFailed(`PVC ${keyOf(claim)}`, reason);
 
-function failure(source: string, reason: string): OrdinalError {
-  const message = `cannot take a snapshot of ${source}: ${reason}`;
-  return new OrdinalError('ORD_SNAPSHOT', message, { action: WITHOUT_SNAPSHOTS_ADVICE });
+export class SnapshotFailed extends OrdinalError {
+  constructor(source: string, reason: string) {
+    super('ORD_SNAPSHOT', `cannot take a snapshot of ${source}: ${reason}`, {
+      action: 'use --without-snapshots, which stops one member at a time to copy its volumes',
+    });
+  }
 }
 
 /** A temporary PVC with the data of a snapshot. */

@@ -312,7 +312,7 @@ async function refuseLossOfData(
   );
   const facts = { pod, claims, outside: await databases.lostOnStop(pod) };
   const [reason] = reasonsAgainstStop(facts, ['claim-being-deleted', 'data-not-on-pvc']);
-  if (reason) throw new OrdinalError('ORD_BACKUP_STOP', reason.message, { action: reason.action });
+  if (reason) throw new OrdinalError('ORD_BACKUP_STOP', reason.message, { action: reason.remedy });
 }
 
 /**

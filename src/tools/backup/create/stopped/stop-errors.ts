@@ -4,22 +4,18 @@ import type { StopObjection } from '../../../stops/plan/stop-facts.ts';
 
 /** Thrown for a pod that changes its files, and may not stop or could not start again. */
 export class CannotRestart extends OrdinalError {
-  constructor({ message, action }: StopObjection) {
+  constructor({ message, remedy }: StopObjection) {
     super('ORD_BACKUP_STOP', `${message}; its volumes cannot be copied while it writes`, {
-      action: `${action}, or use snapshots`,
+      action: `${remedy}, or use snapshots`,
     });
   }
 }
 
-/**
- * The advice when an unready member prevents a copy. Errors with this advice are not retried,
- * because that would only stop the other members again.
- */
-export const REPAIR_MEMBER_ADVICE = 'run `ordinal why` for the unready member, or use snapshots';
-
 /** Thrown when a member's volumes cannot be copied, because another member is not ready. */
 export class MemberLeftOut extends OrdinalError {
   constructor(message: string) {
-    super('ORD_BACKUP_STOP', message, { action: REPAIR_MEMBER_ADVICE });
+    super('ORD_BACKUP_STOP', message, {
+      action: 'run `ordinal why` for the unready member, or use snapshots',
+    });
   }
 }

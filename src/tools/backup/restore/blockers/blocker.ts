@@ -29,7 +29,7 @@ import { listPods } from '../../../../core/client/list-pods.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
-import { NodeWait } from '../../../../core/volume-copy/node-wait.ts';
+import { NodeWait, Unschedulable } from '../../../../core/volume-copy/node-wait.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -121,7 +121,7 @@ export async function createBlocker(
     reported = news;
     if (!isHopeless) return undefined;
     await removeBlocker(client, blocker);
-    throw new OrdinalError('ORD_HELPER_POD', `pod ${name} cannot be scheduled: ${message}`);
+    throw new Unschedulable(`pod ${name}`, message);
   };
   const { signal } = work;
   try {

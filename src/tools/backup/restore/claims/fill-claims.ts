@@ -27,6 +27,7 @@ import {
   type Helper,
   type HelperRequest,
 } from '../../../../core/volume-copy/helper-job.ts';
+import { Unschedulable } from '../../../../core/volume-copy/node-wait.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -401,7 +402,7 @@ async function fill(
 function withAdvice(error: unknown, { ignorePlacement, volumeUse }: ClaimsRestore): unknown {
   const isOfPlacement =
     error instanceof OrdinalError &&
-    /cannot be scheduled|(Priority|Runtime)Class/.test(error.message);
+    (error instanceof Unschedulable || /(Priority|Runtime)Class/.test(error.message));
   if (!isOfPlacement || ignorePlacement) return error;
   // Only a verification uses no existing volume, and it has no such option.
   const anyway = volumeUse === 'none' ? '' : ', or restore its data anyway with --ignore-placement';

@@ -22,7 +22,6 @@ import { originalsOf } from '../plan/copy-record.ts';
 import type { RestoreDecision } from '../plan/decide-restore.ts';
 import { BEFORE_NAME } from './setting-lines.ts';
 
-const HAS_ADDRESS = "contains the original's address";
 /** A DNS name has at most this many characters. */
 const HOST_LENGTH_MAX = 253;
 /** The custom resources with which Velero, K8up, CloudNativePG and VolSync schedule backups. */
@@ -73,14 +72,22 @@ export interface ReachContext {
 
 /** Predicates that complete a sentence about the object, such as `has the host shop.example`. */
 export function waysToReachOriginal(object: KubernetesObject, around: ReachContext): string[] {
+  return [...addressReach(object, around), ...otherReach(object, around)];
+}
+
+function addressReach(object: KubernetesObject, around: ReachContext): string[] {
   const addresses = around.isCopy && !around.keepsNames ? addressesIn(object, around) : [];
+  return addresses.length > 0
+    ? [`contains the original's address ${abbreviatedList(addresses)}`]
+    : [];
+}
+
+function otherReach(object: KubernetesObject, around: ReachContext): string[] {
   // A `hostPath` in another cluster is on another machine.
   const shares = podSpecsOf(object)
     .flatMap(sharedVolumesOf)
     .filter(({ hostPath }) => around.isElsewhere && !hostPath);
-  const ways: string[] = [];
-  if (addresses.length > 0) ways.push(`${HAS_ADDRESS} ${abbreviatedList(addresses)}`);
-  ways.push(...scheduleReach(object, around));
+  const ways = [...scheduleReach(object, around)];
   if (isRoute(object)) ways.push(...routeReach(object));
   ways.push(
     ...new Set(shares.map((volume) => `can write to the original's ${volumeText(volume)}`)),
@@ -108,7 +115,7 @@ export function reachOfLiveCopy(
       .map(volumeText);
   const files = new Set(stored.flatMap(filesOf));
   const ways = new Set(
-    stored.flatMap((object) => waysToReachOriginal(object, { ...around, isCopy: false })),
+    stored.flatMap((object) => otherReach(object, { ...around, isCopy: false })),
   );
   return {
     shared: live.flatMap((object) =>
@@ -117,9 +124,10 @@ export function reachOfLiveCopy(
         .map((text) => `${titleOf(object)} can write to the original's ${text}`),
     ),
     reaching: live.flatMap((object) =>
-      waysToReachOriginal(object, around)
-        .filter((text) => text.startsWith(HAS_ADDRESS) || ways.has(text))
-        .map((text) => `${titleOf(object)} ${text}`),
+      [
+        ...addressReach(object, around),
+        ...otherReach(object, around).filter((text) => ways.has(text)),
+      ].map((text) => `${titleOf(object)} ${text}`),
     ),
   };
 }

@@ -10,7 +10,7 @@ import {
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import {
   reasonsAgainstStop,
-  type StopConcern,
+  type StopRule,
   type StopReason,
 } from '../../../stops/plan/stop-reasons.ts';
 import { readNextPodFacts } from '../../../stops/read-next-pod.ts';
@@ -26,7 +26,7 @@ class UnsafeStop extends OrdinalError {
   constructor(reason: StopReason) {
     const orWait = reason.isTransient ? '; if the rollout is only slow, wait for it' : '';
     super('ORD_RESTORE_IN_PLACE', `nothing was changed, because ${reason.message}`, {
-      action: `${reason.action}, and restore again${orWait}`,
+      action: `${reason.remedy}, and restore again${orWait}`,
     });
     this.reason = reason;
   }
@@ -46,12 +46,12 @@ export async function refuseUnsafeStops(
     if (!pod || !isUp(pod)) continue;
     const claims = volumes.flatMap(({ live, loss }) => (!loss && live) || []);
     const facts = await readNextPodFacts(client, { set, member: { ...member, pod }, claims }, work);
-    const concerns: StopConcern[] = [];
+    const rules: StopRule[] = [];
     // After a failed upgrade the template may work only with the backup's data.
-    if (!undoesFailedUpgrade(facts, backup)) concerns.push('unproven-template');
+    if (!undoesFailedUpgrade(facts, backup)) rules.push('unproven-template');
     // A member that the backup lacks gets no data, and the restore does not need it to start.
-    if (!surplus) concerns.push('no-node', 'missing-config');
-    reasons.push(...reasonsAgainstStop(facts, concerns));
+    if (!surplus) rules.push('no-node', 'missing-config');
+    reasons.push(...reasonsAgainstStop(facts, rules));
   }
   const reason = reasons.find(({ isTransient }) => !isTransient) ?? reasons[0];
   if (reason) throw new UnsafeStop(reason);
@@ -69,7 +69,7 @@ export async function planAfterRollout<T>(
   const attempt = () =>
     plan({ ...work, warn }).catch((error: unknown) => {
       if (!(error instanceof UnsafeStop) || !error.reason.isTransient) throw error;
-      warn(`waiting, because ${error.reason.message}`, `If it is stuck, ${error.reason.action}`);
+      warn(`waiting, because ${error.reason.message}`, `If it is stuck, ${error.reason.remedy}`);
       return error;
     });
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), intervalMs: PLAN_INTERVAL_MS };

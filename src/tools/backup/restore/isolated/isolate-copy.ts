@@ -143,7 +143,7 @@ export async function withIsolation<T>(
     if (isTested) {
       // The test needs open connections first, so it cannot use the policies of an earlier run.
       await deletePolicies(client, namespace);
-      const doubt = await isolateAndCheck(cluster, isolation, work);
+      const doubt = (await isolateAndCheck(cluster, isolation, work))?.message;
       if (doubt) {
         await deletePolicies(client, namespace).catch((error) => work.warn(errorMessage(error)));
         throw cannotIsolate(`${doubt}; nothing was restored into namespace ${namespace}`, OVERRIDE);

@@ -11,6 +11,7 @@ import { ignoring, isAlreadyExists, isNotFound } from '../../../../core/api/meta
 import { networkPolicies } from '../../../../core/api/other-resources.ts';
 import { pods } from '../../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import { asDoubt, type Concern } from '../../../../core/base/pure/concern.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
@@ -51,8 +52,6 @@ export const DNS_RULES: NetworkPolicyEgressRule[] = [
     ports: dnsPorts(5353),
   },
 ];
-
-export const POLICIES_NOT_ENFORCED_TEXT = 'this cluster does not enforce NetworkPolicies';
 
 export interface Isolation {
   readonly scratch: { readonly name: string; readonly owner: OwnerReference };
@@ -158,7 +157,7 @@ export async function isolateAndCheck(
   cluster: OpenCluster,
   isolation: Isolation,
   work: OperationContext,
-): Promise<string | undefined> {
+): Promise<Concern | undefined> {
   const { client } = cluster;
   const { scratch, member } = isolation;
   const request = {
@@ -192,19 +191,25 @@ async function isolateProbe(
   client: Client,
   { isolation, probes }: { readonly isolation: Isolation; readonly probes: [Probe, Probe] },
   work: OperationContext,
-): Promise<string | undefined> {
+): Promise<Concern | undefined> {
   const [inside] = probes;
   for (const probe of probes) {
-    if (!(await listen(probe))) return 'the helper image has no Node.js to test connections with';
+    if (!(await listen(probe)))
+      return asDoubt(
+        'isolation-unchecked',
+        'the helper image has no Node.js to test connections with',
+      );
   }
-  if (!(await becomes(probes, true, work))) return 'two test pods could not reach each other';
+  if (!(await becomes(probes, true, work)))
+    return asDoubt('isolation-unchecked', 'two test pods could not reach each other');
   const before = (await needsStartGate(client)) ? await openTargetsOf(inside) : undefined;
   await isolate(client, { ...isolation, askPod: () => apiAddressOf(inside) });
   await closeProbe(client, isolation, inside.helper);
   const isBlocked = await becomes(probes, false, work);
   if ((await Promise.all(probes.map(isListening))).includes(false))
-    return 'a test pod stopped listening';
-  if (!isBlocked) return POLICIES_NOT_ENFORCED_TEXT;
+    return asDoubt('isolation-unchecked', 'a test pod stopped listening');
+  if (!isBlocked)
+    return asDoubt('policies-not-enforced', 'this cluster does not enforce NetworkPolicies');
   if (!before) return undefined;
   const after = await openTargetsOf(inside);
   const targets = before.filter((target) => !after.includes(target));

@@ -21,6 +21,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
 import { poll, pollUntilDefined } from '../../../../core/client/poll.ts';
+import { Unschedulable } from '../../../../core/volume-copy/node-wait.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -123,8 +124,7 @@ export async function awaitPodsOfDeletedNodes(
  * that the helper pod cannot be scheduled.
  */
 export function withLostNodeAdvice(error: unknown): never {
-  const isOfHelper = error instanceof OrdinalError && error.code === 'ORD_HELPER_POD';
-  if (!isOfHelper || error.action || !/cannot be scheduled/.test(error.message)) throw error;
+  if (!(error instanceof Unschedulable) || error.action) throw error;
   const action =
     "if the member's node was just deleted, wait until its pod is gone, and run this again";
   throw new OrdinalError(error.code, error.message, { action, cause: error });

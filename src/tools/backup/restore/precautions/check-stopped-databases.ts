@@ -41,8 +41,8 @@ export async function databasesOutsideClaims(restore: CheckedRestore): Promise<C
     concerns.push(...stopLossesOf(found).filter((concern) => !isLoss(concern)));
     const lost = found.find((finding) => actionsOn(finding).stop === 'ask');
     if (lost) {
-      const { message, action } = lossOnStop(lost.pod, lost.outside);
-      const details = { object: titleOf(lost.pod), remedy: action };
+      const { message, remedy } = lossOnStop(lost.pod, lost.outside);
+      const details = { object: titleOf(lost.pod), remedy };
       concerns.push(asLoss('data-not-on-pvc', message + basisText(lost), details));
     } else concerns.push(...(await strayDatabases(stopped, restore)));
   }
@@ -57,7 +57,7 @@ async function strayDatabases(pods: readonly Pod[], restore: CheckedRestore): Pr
   const lost = found.find(({ pod }) => claimNames(pod).some((claim) => claims.includes(claim)));
   if (!lost) return [];
   return [
-    asLoss('stray-database', lost.message, { object: titleOf(lost.pod), remedy: lost.action }),
+    asLoss('stray-database', lost.message, { object: titleOf(lost.pod), remedy: lost.remedy }),
   ];
 }
 

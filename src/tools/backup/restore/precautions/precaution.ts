@@ -38,7 +38,7 @@ export interface CheckedRestore extends PreparedRestore {
 }
 
 /**
- * Changes nothing. It throws OrdinalError for a refusal that no consent lifts. Only notes and warnings
- * are printed, so a loss comes before the warning that explains it.
+ * Changes nothing. It throws OrdinalError for a refusal that no consent lifts. Only notes and
+ * warnings are printed, so a loss comes before the warning that explains it.
  */
 export type Precaution = (restore: CheckedRestore) => Concern[] | Promise<Concern[]>;

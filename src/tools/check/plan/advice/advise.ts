@@ -4,6 +4,7 @@ import { stopRefusalIn } from '../../../catalog/plan/log-signs.ts';
 import { eventsOf, filesAt, type History } from '../history.ts';
 import type { Failure, FailureReason, Finding } from '../report.ts';
 import { outsideFiles } from '../rules/data-outside-pvc.ts';
+import { hasEmptyMember } from '../rules/members-disagree.ts';
 import { buildAdvice, databaseIn, groupOfFinding, type Advice, type Adviser } from './advice.ts';
 import { lossAdvice } from './loss-advice.ts';
 import { startAdvice } from './start-advice.ts';
@@ -37,8 +38,8 @@ const ADVICE: Partial<Record<FailureReason, Adviser>> = {
     'Running clients keep the old password, and so does a database that stores it. Take the password from a Secret that the chart does not generate, or set it in the values.',
   'eviction-blocked': evictionAdvice,
   'cannot-expand': () => 'Use a StorageClass with allowVolumeExpansion: true.',
-  'members-disagree': ({ evidence }) =>
-    evidence.some((line) => line.includes(' lacks all '))
+  'members-disagree': ({ database }, history) =>
+    hasEmptyMember(history, database)
       ? 'A member has never received a write, yet it is ready. Check the address and the password with which it replicates, and let its readiness probe test the replication.'
       : undefined,
   downtime: ({ database }, { layout }) => {

@@ -58,6 +58,16 @@ function behindAtFirst(history: History, database: string) {
   return members.length > 1 ? behind : [];
 }
 
+/** Whether a member of the database has none of its writes. */
+export const hasEmptyMember = (history: History, database: string | undefined) =>
+  writeOutcomes(history).some(
+    ({ database: name, final }) =>
+      name === database &&
+      final?.differing.some(
+        ({ lacks }) => lacks.length > 0 && subtractIds(final.stored, lacks).length === 0,
+      ),
+  );
+
 function differencesIn({ differing, stored }: ReadComparison): string[] {
   return differing.flatMap(({ member, lacks, extra }) => {
     const amount = subtractIds(stored, lacks).length === 0 ? 'all' : `${countOf(lacks)} of`;

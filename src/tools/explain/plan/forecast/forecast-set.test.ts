@@ -475,9 +475,7 @@ describe('a set that cannot be forecast', () => {
 
   it('may lose a PVC that is terminating', () => {
     const metadata = { name: 'data-web-7', deletionTimestamp: formatTime(NOW_MS) };
-    expect(forecastOf(6000, 'Retain', [{ metadata }]).losses.map(concernText).join()).toContain(
-      'data-web-7',
-    );
+    expect(forecastOf(6000, 'Retain', [{ metadata }]).losses[0]?.message).toContain('data-web-7');
   });
 });
 

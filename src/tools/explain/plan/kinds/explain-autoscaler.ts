@@ -155,7 +155,6 @@ function explainLimit(scaler: HorizontalPodAutoscaler): Reason[] {
         ? 'fewer replicas would be enough; it scales down after a ' +
           `stabilization window of ${seconds} s`
         : `it is scaling from ${currentReplicas} to ${desiredReplicas}`,
-      opens: 'no action is needed',
       byItself: true,
     }),
   ];

@@ -43,9 +43,9 @@ export function explainUnobservedSpec(object: KubernetesObject, { nowMs }: Clust
       ? `no ${object.kind} controller has observed the latest spec`
       : `the ${object.kind} controller has not observed the latest spec yet`,
     since: formatTime(changedMs),
-    opens: isLate
-      ? 'check that the controller is running; its Lease shows when it was last active:'
-      : 'no action is needed',
+    ...(isLate && {
+      opens: 'check that the controller is running; its Lease shows when it was last active:',
+    }),
     byItself: !isLate,
     commands: isLate ? [plainKubectl('get', 'leases', '-n', 'kube-system')] : [],
   });

@@ -89,7 +89,7 @@ function explainServing(definition: CustomResourceDefinition, served: readonly s
   }
   if (isConditionTrue(conditions, 'Established')) return [];
   const message = 'the API server is about to serve it';
-  return [makeReason('NotEstablished', { message, opens: 'no action is needed', byItself: true })];
+  return [makeReason('NotEstablished', { message, byItself: true })];
 }
 
 function explainWebhook(definition: CustomResourceDefinition, facts: ClusterFacts): Reason[] {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { StatefulSet } from '../../../../core/api/generated/types.ts';
+import { concernText } from '../../../../core/base/pure/concern.ts';
 import { buildFacts } from '../facts.fixture.ts';
 import { build, CRASHED, podNamed } from '../objects.fixture.ts';
 import { notesOnSetService } from './explain-set-service.ts';
@@ -11,7 +12,7 @@ test('a missing governing Service is named beside other reasons, once a member r
   const notesFor = (phase: string, services: string[]) => {
     const pods = [podNamed('db-0', { owner, labels, phase, status: CRASHED })];
     const facts = buildFacts({ pods, services: services.map((name) => build('Service', name)) });
-    return notesOnSetService(owner, facts, []);
+    return notesOnSetService(owner, facts, []).map(concernText);
   };
   expect(notesFor('Running', [])).toEqual([expect.stringContaining('Service db does not exist')]);
   expect(notesFor('Running', ['db'])).toEqual([]);

@@ -76,7 +76,6 @@ const applicationStarts = ({ state }: ContainerStatus, message: string) =>
   makeReason('ApplicationStarting', {
     message,
     since: state?.running?.startedAt,
-    opens: 'no action is needed',
     byItself: true,
   });
 
@@ -127,9 +126,6 @@ function explainWaiting(pod: Pod, status: ContainerStatus, facts: ClusterFacts):
   });
 }
 
-export const missingObjectText = ({ kind, name }: { kind: string; name: string }) =>
-  `the ${kind.toLowerCase()} ${name} does not exist`;
-
 function missingObjectIn(message = '') {
   const [, kind, name] = /(configmap|secret) "([a-z0-9.-]+)" not found/i.exec(message) ?? [];
   return kind && name ? { kind, name } : undefined;
@@ -147,7 +143,8 @@ export function missingConfigReason(
   const namespace = pod.metadata.namespace ?? '';
   const how = type === 'secret' ? ['secret', 'generic'] : [type];
   return makeReason('ConfigMissing', {
-    message: missingObjectText({ kind, name }),
+    message: `the ${type} ${name} does not exist`,
+    lacks: `${type}/${name}`,
     opens: 'correct its name in the template, or create it; the pod then starts automatically:',
     ofTemplate: true,
     commands: [
@@ -223,7 +220,6 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: ClusterF
       ? `the image of container ${name} is being pulled${progress}`
       : `container ${name} is starting`,
     since: isPulling ? pulls.lastTimestamp : undefined,
-    opens: 'no action is needed',
     byItself: true,
   });
 }

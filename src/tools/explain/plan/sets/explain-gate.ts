@@ -83,7 +83,7 @@ export function explainWait(snapshot: Snapshot, wait: Wait): Reason | undefined 
 
 interface Explanation {
   readonly message: string;
-  readonly opens: string;
+  readonly opens?: string;
   readonly byItself?: boolean;
   readonly commands?: readonly Command[];
 }
@@ -99,7 +99,6 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
     case 'PodNotAvailable':
       return {
         message: `it must stay ready for ${set.spec?.minReadySeconds} s (minReadySeconds)`,
-        opens: 'no action is needed',
       };
     case 'ClaimStale':
     case 'ClaimTerminating':

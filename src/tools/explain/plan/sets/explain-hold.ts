@@ -136,7 +136,7 @@ function updateSteps(snapshot: Snapshot, held: readonly Pod[], condition: string
 export function belowHold(reason: Reason, holds: readonly Reason[]): Reason {
   if (holds.every(({ byItself }) => byItself)) return reason;
   const opens = reason.opens.map((step) =>
-    step.how === 'no action is needed' ? { ...step, how: 'see the steps for the set' } : step,
+    step.isIdle ? { ...step, how: 'see the steps for the set' } : step,
   );
   return { ...reason, opens };
 }

@@ -12,7 +12,6 @@ import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { missingObjectText } from '../pods/explain-containers.ts';
 import { makeReason, type Reason, type Step } from '../reason.ts';
 import { forcedRolloutSteps } from './forced-rollout.ts';
 import { undoStep } from './undo-step.ts';
@@ -54,9 +53,9 @@ export function explainReplacement(
 }
 
 /** Whether the new template also needs the Secret or ConfigMap that the pod lacks. */
-function isStillNeeded({ message }: Reason, { set }: Snapshot): boolean {
+function isStillNeeded({ lacks }: Reason, { set }: Snapshot): boolean {
   const needed = requiredObjects(set.spec?.template.spec);
-  return needed.some((object) => message === missingObjectText(object));
+  return needed.some(({ kind, name }) => lacks === `${kind.toLowerCase()}/${name}`);
 }
 
 export const isStuck = ({ reason }: Reason) => reason === STUCK;

@@ -7,7 +7,7 @@ import { asLoss, asWarning, type Concern } from '../../../../core/base/pure/conc
 import { OLD_VOLUME_ANNOTATION } from '../../../../statefulset/controller/plan/claims.ts';
 import type { ClusterFacts } from '../facts.ts';
 
-/** Terminating PVCs disappear as soon as the change stops `pods`. That is a loss, unless their volumes are retained. */
+/** A terminating PVC disappears when `pods` stop. That is a loss, unless its volume is retained. */
 export function terminatingClaimWarnings(
   claims: readonly PersistentVolumeClaim[],
   pods: string,

@@ -36,5 +36,6 @@ test('each running pod that has the key gets a step that really restarts it', ()
   expect(outdatedPodsWarning({ secret, keys: ['password'], pods, workloads })).toEqual([
     expect.stringMatching(/: api-0, manual-0, alone$/),
     'After the restore, run `ordinal rollout restart statefulset/api -n shop && ordinal delete pod manual-0 -n shop`, and delete and recreate pod alone, which no controller owns',
+    expect.objectContaining({ rule: 'outdated-password', severity: 'warning' }),
   ]);
 });
