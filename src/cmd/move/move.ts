@@ -155,7 +155,7 @@ async function readMovedSet(words: string, cluster: OpenCluster): Promise<SetNam
     `"${words}" is not a StatefulSet, an OrdinalSet or a Helm release`,
     {
       action: name
-        ? operatedMoveAdvice(name.kind)
+        ? operatedMoveAdvice(name.kind, name.custom?.group)
         : 'specify one as sts/web, oset/web or release/shop',
     },
   );

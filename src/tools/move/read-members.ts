@@ -35,9 +35,7 @@ export async function readMembers(
     watcher ??= await find(site.client, set, { pods, sets, objects: all });
   const voterRole = voterRoleOf(set, objects);
   const guess =
-    watcher && namesMember
-      ? `the Sentinel in ${titleOfWatcher(watcher)} may fail over between them`
-      : undefined;
+    watcher && namesMember ? `${titleOfWatcher(watcher)} may fail over between them` : undefined;
   return {
     dependence: dependence ?? guess,
     namesMember,
@@ -67,6 +65,6 @@ function bondOf(
     other.kind === owner.kind &&
     nameOf(other) === owner.name &&
     namespaceOf(other) === namespaceOf(object);
-  const cause = `the Sentinel in ${titleOfWatcher(watcher)} watches over ${nameOf(set)}`;
+  const cause = `${titleOfWatcher(watcher)} watches over ${nameOf(set)}`;
   return { cause, isInRelease: siblings.some(isIt) };
 }

@@ -14,6 +14,7 @@ import {
 } from '../../../src/tools/backup/restore/prepare/prepare-restore.ts';
 import { readFacts } from '../../../src/tools/backup/restore/read-facts.ts';
 import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
+import { stepsFor } from '../../../src/tools/databases/databases.ts';
 import { at } from '../../support/source-files.ts';
 import { Place } from './place.ts';
 import {
@@ -307,5 +308,7 @@ test('the table has a row for each precaution', () => {
   // The product does not export its list.
   const path = at('src/tools/backup/restore/precautions/take-precautions.ts');
   const [, list = ''] = /Precaution\[\] = \[([^\]]*)\]/.exec(readFileSync(path, 'utf8')) ?? [];
-  expect(list.match(/^ *\w+,$/gm)).toHaveLength(ROWS.length);
+  // `restoredDatabases` stands for the step of each database.
+  const general = list.match(/^ *(?!restoredDatabases)\b\w+,$/gm) ?? [];
+  expect([...general, ...stepsFor('beforeRestore')]).toHaveLength(ROWS.length);
 });

@@ -25,6 +25,8 @@ export interface PeerFacts {
   readonly holdsOwnName?: true;
   /** The setting in which the data of a replica keeps the address of its primary. */
   readonly primarySetting?: string;
+  /** Matches the settings under which the data has the peers' names with variables expanded. */
+  readonly expandsNames?: RegExp;
   /** Matches the settings of a replica, if they have no variable such as `PRIMARY_HOST`. */
   readonly replicaSetting?: RegExp;
   /** Matches the settings of a member that only votes, in any image. */

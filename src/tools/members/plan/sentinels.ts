@@ -78,4 +78,5 @@ export function watcherOf(
   return watchers.find((watcher) => watcher.namesSet) ?? watchers[0];
 }
 
-export const titleOfWatcher = ({ object }: Watcher) => `${object.kind} ${keyOf(object)}`;
+export const titleOfWatcher = ({ object }: Watcher) =>
+  `the Sentinel in ${object.kind} ${keyOf(object)}`;

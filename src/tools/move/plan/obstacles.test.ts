@@ -129,9 +129,13 @@ test.each([
 test('the refusal of dependent members names --at-once and link, and that of a Cassandra its recipe', () => {
   const actionOf = (changes: Changes) => obstaclesOf(surveyOf(changes), {})[0]?.action;
   expect(actionOf({ ...dependent, link: 'none' })).toMatch(/--at-once.*ordinal link.*--one-by-one/);
-  expect(actionOf({ source: { set: setWith({}, { ownerReferences: [owner] }) } })).toMatch(
+  const ownedIn = (apiVersion: string) =>
+    actionOf({ source: { set: setWith({}, { ownerReferences: [{ ...owner, apiVersion }] }) } });
+  expect(ownedIn('databases.ordinal.dev/v1alpha1')).toMatch(
     /^stop the Cassandra .* back it up, restore it .* start it/,
   );
+  // Another operator's kind of the same name has no `stopped`.
+  expect(ownedIn('example.com/v1')).toMatch(/^copy the Cassandra/);
 });
 
 const differences = [

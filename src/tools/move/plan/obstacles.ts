@@ -1,5 +1,6 @@
 // Finds the obstacles to a move, before anything is changed.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import { apiGroupOf } from '../../../core/api/meta/group-kind.ts';
 import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-release.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
@@ -82,7 +83,7 @@ function ofSource(survey: PreMoveState): Found[] {
     ],
     owner && [
       `${name} belongs to ${owner.kind} ${owner.name}, whose operator would undo each step`,
-      operatedMoveAdvice(owner.kind),
+      operatedMoveAdvice(owner.kind, apiGroupOf(owner)),
     ],
     isStoppedOrStarting(set) && [
       `${name} is stopped, or its members are still starting`,

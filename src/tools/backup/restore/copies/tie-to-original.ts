@@ -2,6 +2,7 @@
 // Other settings would not help, because such members may keep the names in their data too. Pure.
 import { type KubernetesObject, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { PEER_FACTS } from '../../../catalog/plan/clustering-programs.ts';
 import { keepsShortNames, namesOwnService, type Copying } from '../../../databases/copying.ts';
 import { stepsFor } from '../../../databases/databases.ts';
 import { owningDatabaseOf } from '../../../members/plan/databases-of-set.ts';
@@ -37,8 +38,8 @@ export function tieToOriginal(
 function namesOriginal(original: Original, settings: string, copying: Copying): boolean {
   const { set, namesMember } = original;
   if (!keepsShortNames(set, copying.copy)) return namesMember || namesOwnService(settings, set);
-  // The data of repmgr has the names, even if the settings take the namespace from a variable.
-  const lasting = /repmgr/i.test(settings) ? settings : settingsInCopy(set, copying);
+  const isInData = PEER_FACTS.some(({ expandsNames }) => expandsNames?.test(settings));
+  const lasting = isInData ? settings : settingsInCopy(set, copying);
   return namesServiceIn(lasting, set, namespaceOf(set));
 }
 

@@ -129,7 +129,7 @@ async function sharedRecordTexts(
         isMemberClaim(candidate, original),
     );
     if (!(await someExists([original, ...claims], exists))) continue;
-    const where = names.length > 0 ? `ConfigMap ${names.join(', ')}` : "Patroni's store";
+    const where = names.length > 0 ? `ConfigMap ${names.join(', ')}` : 'their store';
     texts.push(`${titleOf(object)} would share the original's coordination records in ${where}`);
   }
   return texts;

@@ -225,6 +225,7 @@ export const POSTGRESQL: Database = {
   peers: {
     stored: false,
     primarySetting: 'primary_conninfo',
+    expandsNames: /repmgr/i,
     opensUnnamed: [/\.conf$/],
     replicaSetting: /\b(pg_basebackup|primary_conninfo)\b/i,
     arbiterSetting: /REPMGR_NODE_TYPE=witness/,
