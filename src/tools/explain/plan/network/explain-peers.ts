@@ -6,10 +6,10 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
+import { explainGaleraWait } from '../databases/galera.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { probeFailure } from '../pods/failed-probe.ts';
 import type { MemberReport, Reason, Step } from '../reason.ts';
-import { explainGaleraWait } from './explain-galera.ts';
 import { failedLookupsOf, notesOnWrongNames } from './failed-lookups.ts';
 
 /**

@@ -6,9 +6,9 @@ import { NO_LEADER } from '../../../../core/api/ordinal/condition-names.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import { plainKubectl } from '../command.ts';
+import { patroniFailoverStep } from '../databases/postgresql.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
-import { patroniFailoverStep } from './patroni-failover.ts';
 
 export function explainLeader(set: AnySet, facts: ClusterFacts): Reason | undefined {
   const { status = { replicas: 0 } } = set;

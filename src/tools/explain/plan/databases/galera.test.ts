@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { buildSetWithClaims } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { buildFacts, memberOf } from '../facts.fixture.ts';
 import { logKey } from '../facts.ts';
-import { explainGaleraWait } from './explain-galera.ts';
+import { explainGaleraWait } from './galera.ts';
 
 const WAITS = '[Note] WSREP: No nodes coming from primary view, primary view is not possible';
 const GALERA = ['--wsrep-cluster-address=gcomm://web-0.web'];

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { buildSet } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { buildFacts, memberOf, withObservedStatus } from '../facts.fixture.ts';
-import { explainSet } from './explain-set.ts';
+import { explainSet } from '../sets/explain-set.ts';
 
 const observed = withObservedStatus(buildSet({ replicas: 3 }));
 const conditions = [{ type: 'NoLeader', status: 'True', message: 'no leader' }];
