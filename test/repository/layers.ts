@@ -155,7 +155,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'core/shell',
     'statefulset/controller',
     ...cluster('controllers', 'net/policy/plan'),
-    ...tools('catalog', 'owners/plan', 'stops', 'backup/plan', 'backup/unfinished'),
+    ...tools('catalog', 'members/plan', 'owners/plan', 'stops', 'backup/plan', 'backup/unfinished'),
   ],
   'tools/apply': [
     ...WORKLOAD,
@@ -179,7 +179,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...WORKLOAD,
     ...core('shell', 'user-files', 'volume-copy'),
     ...cluster('checkpoint', 'faults', 'host'),
-    ...tools('backup', 'catalog', 'explain', 'lint'),
+    ...tools('backup', 'catalog', 'explain', 'lint', 'members/plan'),
   ],
 };
 

@@ -121,19 +121,8 @@ export function databaseOf(container: HasImage): Database | undefined {
   return entry?.application ? undefined : entry;
 }
 
-/**
- * The server that an image runs. `protocol` is undefined if this particular image does not speak
- * it.
- */
-export function serverOf(container: HasImage): { protocol: Protocol | undefined } | undefined {
-  const entry = databaseOf(container) ?? findIn(SERVERS, container);
-  const { name, tag } = parseImage(container.image);
-  return (
-    entry && {
-      protocol: entry.protocol?.notIn?.test(`${name}:${tag}`) ? undefined : entry.protocol,
-    }
-  );
-}
+/** The entry of `SERVERS` that an image runs. */
+export const plainServerOf = (container: HasImage) => findIn(SERVERS, container);
 
 /**
  * The database that each workload of `ordinal check` was written for. Other databases may speak the

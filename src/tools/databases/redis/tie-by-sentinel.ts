@@ -4,6 +4,7 @@ import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { titleOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { SENTINEL } from '../../catalog/plan/clustering/sentinel.ts';
+import { partsOfDatabase } from '../../members/plan/companions.ts';
 import { databasesOfSet } from '../../members/plan/databases-of-set.ts';
 import { namesServiceIn, namesSet } from '../../members/plan/member-addresses.ts';
 import { memberSettingsOf } from '../../members/plan/member-settings.ts';
@@ -28,20 +29,23 @@ export function tieBySentinel(set: AnySet, copying: Copying): string | undefined
   const mayBeRedis = (one: AnySet) =>
     runsRedis(one, settingsOf(one)) ||
     (databasesOfSet(one).length === 0 && membershipOf(one, stored).namesMember);
-  const isServer = mayBeRedis(set);
-  if (!isServer && sentinelSettingsOf(set, stored) === undefined) return undefined;
+  if (!mayBeRedis(set) && sentinelSettingsOf(set, stored) === undefined) return undefined;
   const own = { workload: set, settings: settingsOf(set) };
+  const workloads = [...stored.filter(isSet), set].filter(mayBeRedis);
   for (const sentinel of stored.filter(podTemplateOf)) {
     if (sentinelSettingsOf(sentinel, stored) === undefined) continue;
-    const watched = stored
-      .filter(isSet)
-      .filter((one) => watcherOf(one, [sentinel], stored) && mayBeRedis(one));
-    const group = [sentinel as AnySet, ...watched];
-    if (!has(group, set) && !(isServer && group.some((one) => namesSet(own, one, stored))))
-      continue;
+    // A copy errs on the safe side: a Sentinel that names no primary may watch over any Redis, and
+    // a server may follow whatever it names.
+    const isRelated = (part: AnySet, other: AnySet) =>
+      (part === sentinel && watcherOf(other, [sentinel], stored) !== undefined) ||
+      (has([other], set) && namesSet(own, part, stored)) ||
+      undefined;
+    const parts = partsOfDatabase(sentinel as AnySet, { workloads, objects: stored, isRelated });
+    const group = parts.map(({ workload }) => workload);
+    if (!has(group, set)) continue;
     // A Sentinel in a Deployment is judged with the sets that it watches.
     const judged = !isSet(sentinel) && has(copied, sentinel) ? [set, sentinel] : [set];
-    const question = { ...copying, set, group: [...group, set] };
+    const question = { ...copying, set, group };
     if (judged.some((workload) => namesOriginal(workload, question)))
       return `the members of ${titleOf(set)} depend on others (the Sentinel in ${titleOf(sentinel)} watches over their Redis), and their settings have the names of the original's members, which their data may hold too`;
     if (has(judged, sentinel) && storesOriginal(sentinel, question))

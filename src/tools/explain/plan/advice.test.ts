@@ -147,10 +147,10 @@ describe('members whose probes fail', () => {
     spec: { subdomain: 'peers' },
     status: { containerStatuses: [status] },
   });
-  const explain = (output: string, spec: object = {}) => {
+  const explain = (output: string, spec: object = {}, of = set) => {
     const services = [build<Service>('Service', 'peers', { spec: { clusterIP: 'None', ...spec } })];
     const events = [warningAbout(pod, 'Unhealthy', `Readiness probe failed: ${output}`)];
-    const { waits, notes = [] } = explainSet(set, buildFacts({ pods: [pod], services, events }));
+    const { waits, notes = [] } = explainSet(of, buildFacts({ pods: [pod], services, events }));
     return [waits.map(({ reason }) => reason), notes.length];
   };
 
@@ -158,6 +158,17 @@ describe('members whose probes fail', () => {
     expect(explain('no host web-0.peers')).toEqual([['PeersUnresolvable'], 0]);
     expect(explain('not yet')).toEqual([[], 1]);
     expect(explain('no host web-0.peers', { publishNotReadyAddresses: true })).toEqual([[], 0]);
+  });
+
+  it.each([
+    ['etcd', true],
+    ['postgres', false],
+  ])('get that advice if the data of their database holds names: %s', (image, expected) => {
+    const known = structuredClone(set);
+    known.spec!.template.spec!.containers[0]!.image = image;
+    known.spec!.volumeClaimTemplates = [{ metadata: { name: 'data' } }];
+    known.spec!.replicas = 3;
+    expect(explain('not yet', {}, known).flat().includes('PeersUnresolvable')).toBe(expected);
   });
 });
 

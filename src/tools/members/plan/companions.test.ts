@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Container } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { replicaSetsOf, voterRoleOf, watcherOfPrimary } from './companions.ts';
+import { partsOfDatabase, replicaSetsOf, voterRoleOf, watcherOfPrimary } from './companions.ts';
 import { membershipOf } from './membership.ts';
 import { watcherOf } from './sentinels.ts';
 
@@ -112,4 +112,44 @@ test.each([
   ];
   const watcher = watcherOfPrimary(set, { workloads, sentinels }, SERVICES);
   expect(watcher?.object.metadata.name).toBe(name);
+});
+
+const rolesFrom = (name: string, workloads: AnySet[]) =>
+  partsOfDatabase(
+    workloads.find((set) => set.metadata.name === name)!,
+    { workloads, objects: SERVICES },
+  )
+    .map(({ workload, role }) => `${workload.metadata.name} ${role}`)
+    .toSorted();
+
+test.each(['db', 'read', 'far'])('a database has the same parts from %s', (name) => {
+  const workloads = [
+    setOf('db', REDIS),
+    setOf('read', replicaOf('writes')),
+    setOf('far', replicaOf('read-0.read')),
+    setOf('watch', sentinel('db', 'echo sentinel monitor other cache 6379 1')),
+    setOf('cache', REDIS),
+    setOf('client', running('app', 'PRIMARY_HOST=db serve')),
+  ];
+  expect(rolesFrom(name, workloads)).toEqual([
+    'db primary',
+    'far replicas',
+    'read replicas',
+    'watch Sentinels',
+  ]);
+});
+
+test('an arbiter is a part of the database that it names, and a set that dumps it is none', () => {
+  const workloads = [
+    setOf('db', { image: 'mariadb:11' }),
+    setOf('vote', running('own', 'garbd -a gcomm://db')),
+    setOf('elsewhere', running('own', 'garbd -a gcomm://cache')),
+    setOf('dump', running('mariadb:11', 'SOURCE_HOST=db mariadb-dump')),
+  ];
+  expect(rolesFrom('db', workloads)).toEqual(['db primary', 'vote arbiters']);
+});
+
+test('the members of Patroni depend on each other if it starts through args', () => {
+  const set = setOf('db', { image: 'postgres', args: ['patroni', '/etc/db.yml'] });
+  expect(membershipOf(set, []).dependence).toMatch(/Patroni/);
 });

@@ -1,87 +1,157 @@
-// Recognizes the sets that are only one part of a database: its Sentinels, its arbiters, or the
-// replicas of a primary that is another set. Pure.
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+// The one answer to which workloads together are one database: a primary, its replicas, its
+// Sentinels and its arbiters. Pure.
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
+import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/members.ts';
-import { PEER_FACTS } from '../../catalog/plan/clustering-programs.ts';
-import { SENTINEL } from '../../catalog/plan/clustering/sentinel.ts';
+import { CLUSTERING_PROGRAMS, PEER_FACTS } from '../../catalog/plan/clustering-programs.ts';
 import { serversOfPod } from '../../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../../catalog/plan/data/workload.ts';
+import type { Database } from '../../catalog/plan/database.ts';
 import { databasesOfSet } from './databases-of-set.ts';
 import { namesSet } from './member-addresses.ts';
 import { memberSettingsOf } from './member-settings.ts';
-import { sentinelSettingsOf, watcherOf, type Watcher } from './sentinels.ts';
+import { asSet, sentinelSettingsOf, watcherOf, type Watcher } from './sentinels.ts';
 
-const isArbiterSetting = (settings: string) =>
-  PEER_FACTS.some(({ arbiterSetting }) => arbiterSetting?.test(settings));
-const isReplicaSetting = (settings: string) =>
-  /(MASTER|PRIMARY|SOURCE)_HOST\b/i.test(settings) ||
-  PEER_FACTS.some(({ replicaSetting }) => replicaSetting?.test(settings));
-
-/** Undefined unless the members only vote on, or watch over, the members of another workload. */
-export function voterRoleOf(
-  set: AnySet,
-  objects: readonly KubernetesObject[],
-): 'Sentinels' | 'arbiters' | undefined {
-  if (runsOnlySentinel(set, objects)) return 'Sentinels';
-  const databases = databasesOfSet(set);
-  const words = [nameOf(set), podWorkloadOf(set).labels['app.kubernetes.io/component']].join();
-  const isNamedSo = databases.some(({ peers }) => peers.arbiterName?.test(words));
-  const isArbiter = isNamedSo || isArbiterSetting(memberSettingsOf(set, objects).used);
-  return isArbiter ? 'arbiters' : undefined;
+export interface DatabasePart<T> {
+  readonly workload: T;
+  /**
+   * By its settings, which a failover does not change. A `primary` stores data, and follows none of
+   * the other parts. Its own members may still be replicas of each other.
+   */
+  readonly role: 'primary' | 'replicas' | 'Sentinels' | 'arbiters';
+  /** The parts from which it replicates directly. */
+  readonly follows: readonly T[];
 }
 
-function runsOnlySentinel(set: AnySet, objects: readonly KubernetesObject[]): boolean {
-  const settings = sentinelSettingsOf(set, objects);
-  if (settings === undefined || SENTINEL.watcher.startsServer.test(settings)) return false;
-  const { pod } = podWorkloadOf(set);
-  return serversOfPod(pod).every(({ container }) => {
-    const alone = { ...set, spec: { template: { spec: { ...pod, containers: [container] } } } };
-    return sentinelSettingsOf(alone as AnySet, objects) !== undefined;
+interface Candidates<T> {
+  /** They may be in any namespace. */
+  readonly workloads: readonly T[];
+  /** Their ConfigMaps, Secrets and Services. */
+  readonly objects: readonly KubernetesObject[];
+  /** For a caller that knows more, or may guess. If it returns undefined, the settings decide. */
+  readonly isRelated?: (part: T, other: T) => boolean | undefined;
+}
+
+/** Begins with `start`, and continues with the parts that are nearest to it. */
+export function partsOfDatabase<T extends KubernetesObject>(
+  start: T,
+  { workloads, objects, isRelated }: Candidates<T>,
+): DatabasePart<T>[] {
+  const identityOf = (workload: T) => `${workload.kind} ${keyOf(workload)}`;
+  const others = new Map(workloads.map((workload) => [identityOf(workload), workload]));
+  others.delete(identityOf(start));
+  const profiles = [...others.values()].map((workload) => profileOf(workload, objects));
+  // A set also visits the parts that are added while it is iterated.
+  const parts = new Set([profileOf(start, objects)]);
+  for (const part of parts) {
+    // The same Sentinels may watch over several databases.
+    if (part.voterRole === 'Sentinels' && part.workload !== start) continue;
+    for (const other of profiles.filter((profile) => !parts.has(profile))) {
+      const given = isRelated?.(part.workload, other.workload);
+      if (given ?? (joins(part, other, objects) || joins(other, part, objects))) parts.add(other);
+    }
+  }
+  const withData = [...parts].filter(({ voterRole }) => !voterRole);
+  return [...parts].map((part) => {
+    const follows = withData
+      .filter((other) => part.isReplica && other !== part && joins(part, other, objects))
+      .map(({ workload }) => workload);
+    const role = part.voterRole ?? (follows.length > 0 ? 'replicas' : 'primary');
+    return { workload: part.workload, role, follows };
   });
 }
 
+type Profile = ReturnType<typeof profileOf>;
+
+/** Databases with the same protocol can often replicate from each other. */
+const kindOf = ({ protocol, name }: Database) => protocol?.name ?? name;
+const WATCHERS = CLUSTERING_PROGRAMS.filter(({ watcher }) => watcher);
+const PRIMARY_VARIABLE = /(MASTER|PRIMARY|SOURCE)_HOST\b/i;
+
+function profileOf<T extends KubernetesObject>(workload: T, objects: readonly KubernetesObject[]) {
+  const set = isSet(workload) ? workload : asSet(workload);
+  const { used: settings, programs } = memberSettingsOf(set, objects);
+  // The catalog may take a script that also calls a client for that client.
+  const started = WATCHERS.filter(({ watcher }) => watcher?.startsServer.test(settings));
+  const databases = [...databasesOfSet(set), ...started.map(({ database }) => database)];
+  const watches = programs.some(({ watcher }) => watcher);
+  const onlyWatches = watches && started.length === 0 && !hasOtherServer(set, objects);
+  const words = [nameOf(set), podWorkloadOf(workload).labels['app.kubernetes.io/component']].join();
+  const isArbiter =
+    databases.some(({ peers }) => peers.arbiterName?.test(words)) ||
+    PEER_FACTS.some(({ arbiterSetting }) => arbiterSetting?.test(settings));
+  const voterRole = onlyWatches
+    ? ('Sentinels' as const)
+    : isArbiter
+      ? ('arbiters' as const)
+      : undefined;
+  const hasPrimary =
+    PRIMARY_VARIABLE.test(settings) ||
+    PEER_FACTS.some(({ replicaSetting }) => replicaSetting?.test(settings));
+  const kinds = [...databases, ...programs.map(({ database }) => database)].map(kindOf);
+  const isReplica = databases.length > 0 && hasPrimary && !voterRole;
+  return { workload, settings, kinds, watches, voterRole, isReplica };
+}
+
+/** Only its script may show that a container, which the catalog takes for a server, is none. */
+function hasOtherServer(set: AnySet, objects: readonly KubernetesObject[]): boolean {
+  const { pod } = podWorkloadOf(set);
+  return serversOfPod(pod).some(({ container }) => {
+    const alone = { ...set, spec: { template: { spec: { ...pod, containers: [container] } } } };
+    return sentinelSettingsOf(alone as AnySet, objects) === undefined;
+  });
+}
+
+/** Whether the settings of `one` make it a part of the same database as `other`. */
+function joins(one: Profile, other: Profile, objects: readonly KubernetesObject[]): boolean {
+  const hasArbiter = [one, other].some(({ voterRole }) => voterRole === 'arbiters');
+  if (!one.isReplica && !one.watches && !hasArbiter) return false;
+  // An unknown program may be a server that a Sentinel watches.
+  const kinds =
+    other.kinds.length > 0 ? other.kinds : WATCHERS.map(({ database }) => kindOf(database));
+  const namespaces = [namespaceOf(one.workload), ...(one.settings.match(/[\w-]+/g) ?? [])];
+  return (
+    one.kinds.some((kind) => kinds.includes(kind)) &&
+    namespaces.includes(namespaceOf(other.workload)) &&
+    namesSet(one, other.workload as AnySet, objects)
+  );
+}
+
+/** Undefined unless the members only vote on, or watch over, the members of another workload. */
+export const voterRoleOf = (set: AnySet, objects: readonly KubernetesObject[]) =>
+  profileOf(set, objects).voterRole;
+
 /** The sets among `others` whose members replicate from this set. */
-export function replicaSetsOf(
+export const replicaSetsOf = (
   set: AnySet,
   others: readonly AnySet[],
   objects: readonly KubernetesObject[],
-): AnySet[] {
-  const programs = new Set(databasesOfSet(set).map(({ name }) => name));
-  return others.filter((other) => {
-    if (nameOf(other) === nameOf(set) || ordinalsOf(other).length === 0) return false;
-    if (!databasesOfSet(other).some(({ name }) => programs.has(name))) return false;
-    const { used: settings } = memberSettingsOf(other, objects);
-    if (!isReplicaSetting(settings) || voterRoleOf(other, objects)) return false;
-    return namesSet({ workload: other, settings }, set, objects);
-  });
-}
+): AnySet[] =>
+  partsOfDatabase(set, { workloads: others, objects })
+    .filter(({ workload, follows }) => follows.includes(set) && ordinalsOf(workload).length > 0)
+    .map(({ workload }) => workload);
 
-/**
- * A Sentinel discovers the replicas of its primary, so it also watches a set that it does not name.
- * Replicas of replicas count too, because it discovers them after a failover.
- */
+/** A Sentinel discovers the replicas of its primary, so it also watches a set that it does not name. */
 export function watcherOfPrimary(
   set: AnySet,
   near: { workloads: readonly KubernetesObject[]; sentinels: readonly KubernetesObject[] },
   objects: readonly KubernetesObject[],
 ): Watcher | undefined {
-  const chain = new Set([set]);
-  for (const replica of chain) {
-    const { used: settings } = memberSettingsOf(replica, objects);
-    if (!isReplicaSetting(settings)) continue;
-    const namespaces = new Set([namespaceOf(replica), ...(settings.match(/[\w-]+/g) ?? [])]);
-    for (const primary of near.workloads as readonly AnySet[]) {
-      const isItself = nameOf(primary) === nameOf(set) && namespaceOf(primary) === namespaceOf(set);
-      if (isItself || !namespaces.has(namespaceOf(primary))) continue;
-      if (!namesSet({ workload: replica, settings }, primary, objects)) continue;
-      const watcher = watcherOf(primary, near.sentinels, objects);
-      if (watcher?.namesSet) return watcher;
-      const runsSentinel = sentinelSettingsOf(primary, objects) !== undefined;
-      if (runsSentinel && podWorkloadOf(primary).replicas > 0)
-        return { object: primary, namesSet: true };
-      chain.add(primary);
-    }
+  const [, ...parts] = partsOfDatabase<KubernetesObject>(set, {
+    workloads: near.workloads,
+    objects,
+  });
+  for (const { workload } of parts) {
+    const watcher = watcherOf(workload as AnySet, near.sentinels, objects);
+    if (watcher?.namesSet) return watcher;
+    const runsSentinel = sentinelSettingsOf(workload, objects) !== undefined;
+    if (runsSentinel && podWorkloadOf(workload).replicas > 0)
+      return { object: workload, namesSet: true };
   }
   return undefined;
 }

@@ -1,6 +1,12 @@
 // The one answer to "which containers of a pod are database servers?".
-import type { Container, PodSpec } from '../../../../core/api/generated/types.ts';
-import { CATALOG, catalogEntryOf, DATABASE_OF_WORKLOAD, databaseOf } from '../catalog.ts';
+import type { Container, ContainerPort, PodSpec } from '../../../../core/api/generated/types.ts';
+import {
+  plainServerOf,
+  CATALOG,
+  catalogEntryOf,
+  DATABASE_OF_WORKLOAD,
+  databaseOf,
+} from '../catalog.ts';
 import type { Database } from '../database.ts';
 import { isCompanionName, imageNameOf, LOOKALIKE_PROGRAMS } from '../image.ts';
 import type { ContainerInVersion } from './container-settings.ts';
@@ -18,10 +24,24 @@ export interface Server {
 export interface DatabaseContainer extends Server, ContainerInVersion {}
 
 /** Every server, whatever the order of the containers, and no client, exporter or dump loop. */
-export function serversOfPod({ containers, initContainers }: Partial<PodSpec>): Server[] {
+export const serversOfPod = (pod: Partial<PodSpec>) => serversAmong(pod, recognize);
+
+/**
+ * For `check`, where a wrong guess harms no data: also the servers of which only the protocol is
+ * known, and any unknown program with the port of a protocol.
+ */
+export const likelyServersOfPod = (pod: Partial<PodSpec>, portsOf: PortsOf) =>
+  serversAmong(pod, (container) => guess(container, portsOf));
+
+type PortsOf = (container: Container) => readonly ContainerPort[];
+
+function serversAmong(
+  { containers, initContainers }: Partial<PodSpec>,
+  serverIn: (container: Container) => Server | undefined,
+): Server[] {
   const sidecars = (initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const candidates = [...(containers ?? []), ...sidecars]
-    .flatMap((container) => recognize(container) ?? [])
+    .flatMap((container) => serverIn(container) ?? [])
     .filter(({ container }) => !runsOnlyWatcher(container))
     .filter((candidate) => !runsOtherProgram(candidate) || managedDatabaseOf(candidate.container));
   return candidates.filter((candidate) => !accompaniesServer(candidate, candidates));
@@ -60,11 +80,44 @@ function recognize(container: Container): Server | undefined {
     container.volumeMounts?.some(({ mountPath }) => protocol?.dataPath?.test(mountPath)),
   );
   if (ofMount) return { container, database: ofMount, recognizedBy: 'mount' };
+  const known = WITH_PROTOCOL.filter(({ protocol }) => protocol?.isKnownByPort);
+  return byPort(container, container.ports ?? [], known);
+}
+
+function guess(container: Container, portsOf: PortsOf): Server | undefined {
+  const plain = plainServerOf(container);
+  const known =
+    recognize(container) ?? (plain && { container, database: plain, recognizedBy: 'image' });
+  if (!known && (catalogEntryOf(container) || isCompanionName(imageNameOf(container))))
+    return undefined;
+  const line = commandLineOf({ container });
+  const isStarted = ({ protocol }: Database) => protocol?.command?.test(line);
+  if (known && isStarted(known.database)) return known;
+  // An image may have a second server, as that of Kafka has ZooKeeper.
+  const all = Object.values(DATABASE_OF_WORKLOAD);
+  const database = all.find(isStarted);
+  if (database) return { container, database, recognizedBy: 'command' };
+  return (
+    known ??
+    byPort(
+      container,
+      portsOf(container),
+      all.filter(({ protocol }) => !protocol?.hasCommonPort),
+    )
+  );
+}
+
+function byPort(
+  container: Container,
+  ports: readonly ContainerPort[],
+  databases: readonly Database[],
+): Server | undefined {
   if (LOOKALIKE_PROGRAMS.test(imageNameOf(container)) || isCompanionName(container.name))
     return undefined;
-  return WITH_PROTOCOL.filter(({ protocol }) => protocol?.isKnownByPort)
-    .map((database) => ({ container, database, recognizedBy: 'port' }) as const)
-    .find(hasServerPort);
+  const database = databases.find(({ protocol }) =>
+    ports.some(({ containerPort }) => containerPort === protocol?.ports[0]),
+  );
+  return database && { container, database, recognizedBy: 'port' };
 }
 
 const hasServerPort = ({ container, database }: Server) =>

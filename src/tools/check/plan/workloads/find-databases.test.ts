@@ -27,6 +27,7 @@ test.each<[string, Partial<Container>]>([
   ['rabbitmq', { image: 'rabbitmq:4-management' }],
   ['nats', { image: 'nats:2-alpine' }],
   ['zookeeper', { image: 'zookeeper:3.9' }],
+  ['zookeeper', { image: 'apache/kafka', command: ['bin/zookeeper-server-start.sh'] }],
   ['registry', { name: 'docker-registry', image: 'registry:3', ...port(5000) }],
   ['influxdb', { image: 'influxdb:1.8.10-alpine' }],
   ['victoriametrics', { image: 'victoriametrics/victoria-metrics:v1.120.0', ...port(8428) }],
@@ -62,6 +63,14 @@ test('a primary and its replicas are one database, and another server is not par
     ({ database }) => database.groups,
   );
   expect(groups).toEqual([['statefulset/a-primary', 'statefulset/a-replicas'], ['statefulset/b']]);
+});
+
+test('Sentinels with any name and port belong to the database that they monitor', () => {
+  const script = 'echo sentinel monitor m a-0.a 6379 1 >s.conf; exec redis-sentinel s.conf';
+  const watch = store('watch', [{ image: 'redis', command: ['sh', '-c', script], ...port(5000) }]);
+  const sets = [...['a', 'b'].map((name) => store(name, [{ image: 'redis' }])), watch];
+  const found = findServedDatabases(checkedApplicationOf(sets), {});
+  expect(found.map(({ sentinels }) => sentinels.map(({ name }) => name))).toEqual([['watch'], []]);
 });
 
 test('an http entry applies to the store that it names, or else to the store with no detected workload', () => {

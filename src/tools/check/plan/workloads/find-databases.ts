@@ -4,7 +4,7 @@ import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, CheckedApplication } from '../subject.ts';
 import { findCredentials } from './credentials.ts';
 import type { HttpEntry } from './http-entries.ts';
-import { areOneDatabase } from './related-groups.ts';
+import { groupsOfDatabase } from './related-groups.ts';
 import { findServer, sentinelPortOf, serverIn, type Server } from './servers.ts';
 import type { GivenCredentials } from './settings.ts';
 
@@ -180,27 +180,24 @@ function joinRelated(
   const left = new Set(servers.toSorted((one, other) => rank(one) - rank(other)));
   const parts: [Server, ...Server[]][] = [];
   for (const first of left) {
-    const part: [Server, ...Server[]] = [first];
-    left.delete(first);
-    for (const known of part) {
-      for (const other of left) {
-        if (other.workload !== known.workload || !areOneDatabase(subject, known.group, other.group))
-          continue;
-        part.push(other);
-        left.delete(other);
-      }
-    }
-    parts.push(part);
+    const alike = [...left].filter(({ workload }) => workload === first.workload);
+    const [, ...groups] = groupsOfDatabase(
+      subject,
+      first.group,
+      alike.map(({ group }) => group),
+    );
+    const others = groups.flatMap((group) => alike.filter((server) => server.group === group));
+    for (const server of [first, ...others]) left.delete(server);
+    parts.push([first, ...others]);
   }
   return parts;
 }
 
-function sentinelsOf(subject: CheckedApplication, servers: readonly Server[]): PodGroup[] {
-  return runningGroups(subject)
-    .filter(({ podSpec }) =>
-      podSpec.containers.some((container) => sentinelPortOf(container) !== undefined),
-    )
-    .filter((podGroup) =>
-      servers.some(({ group }) => group === podGroup || areOneDatabase(subject, group, podGroup)),
-    );
+function sentinelsOf(subject: CheckedApplication, servers: ServedDatabase['servers']): PodGroup[] {
+  const all = runningGroups(subject).filter(({ podSpec }) =>
+    podSpec.containers.some((container) => sentinelPortOf(container) !== undefined),
+  );
+  const candidates = [...servers.map(({ group }) => group), ...all];
+  const groups = groupsOfDatabase(subject, servers[0].group, candidates);
+  return all.filter((group) => groups.includes(group));
 }

@@ -1,5 +1,7 @@
-// Decides whether two groups of pods are parts of one database, such as a primary and its replicas.
-import { nameOf } from '../../../../core/api/meta/object.ts';
+// Finds the groups of pods that are one database. A wrong guess harms no data here, so names and
+// labels count too, which also join shards and the pools of an operator.
+import { type KubernetesObject, nameOf } from '../../../../core/api/meta/object.ts';
+import { partsOfDatabase } from '../../../members/plan/companions.ts';
 import type { PodGroup, CheckedApplication } from '../subject.ts';
 import { selects, servicesIn, servicesOf } from './servers.ts';
 import { settingsOf } from './settings.ts';
@@ -53,11 +55,42 @@ export function refersToServiceOf(
   return lines.some((line) => host.test(line) && topic.test(line.replace(host, ' ')));
 }
 
-export function areOneDatabase(
+/** Returns `start`, and those of `groups` that belong to its database. */
+export function groupsOfDatabase(
   subject: CheckedApplication,
-  left: PodGroup,
-  right: PodGroup,
-): boolean {
+  start: PodGroup,
+  groups: readonly PodGroup[],
+): PodGroup[] {
+  const first = workloadOf(start);
+  const byWorkload = new Map([
+    [first, start],
+    ...groups.map((group) => [workloadOf(group), group] as const),
+  ]);
+  return partsOfDatabase(first, {
+    workloads: [...byWorkload.keys()],
+    objects: subject.objects,
+    isRelated: (part, other) => seemRelated(subject, byWorkload.get(part)!, byWorkload.get(other)!),
+  }).map(({ workload }) => byWorkload.get(workload)!);
+}
+
+/** Pods that an operator creates directly have no workload. */
+const workloadOf = ({
+  controller,
+  kind,
+  name,
+  namespace,
+  labels,
+  podSpec,
+}: PodGroup): KubernetesObject =>
+  controller ??
+  ({
+    apiVersion: 'apps/v1',
+    kind,
+    metadata: { name, namespace },
+    spec: { template: { metadata: { labels }, spec: podSpec } },
+  } as KubernetesObject);
+
+function seemRelated(subject: CheckedApplication, left: PodGroup, right: PodGroup) {
   if (left.namespace !== right.namespace) return false;
   const label = CLUSTER_LABELS.find((key) => left.labels[key] && right.labels[key]);
   if (label) return left.labels[label] === right.labels[label];
@@ -67,6 +100,7 @@ export function areOneDatabase(
       (service) => selects(service, left.labels) && selects(service, right.labels),
     ) ||
     refersToServiceOf(subject, { group: left, other: right }, UPSTREAM) ||
-    refersToServiceOf(subject, { group: right, other: left }, UPSTREAM)
+    refersToServiceOf(subject, { group: right, other: left }, UPSTREAM) ||
+    undefined
   );
 }

@@ -2,21 +2,22 @@
 import type { Container, Service, ServicePort } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromMap } from '../../../../core/api/meta/labels.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
-import { databaseOf, PROTOCOLS, serverOf } from '../../../catalog/plan/catalog.ts';
+import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
 import { SENTINEL } from '../../../catalog/plan/clustering/sentinel.ts';
 import {
   runsOnlyWatcher,
   runsProgram,
   watcherPortsOf,
 } from '../../../catalog/plan/data/runs-program.ts';
-import { serversOfPod } from '../../../catalog/plan/data/servers.ts';
+import { likelyServersOfPod } from '../../../catalog/plan/data/servers.ts';
+import type { Protocol } from '../../../catalog/plan/database.ts';
 import {
-  COMPANION_NAME_PATTERN,
+  isCompanionName,
+  parseImage,
   imageNameOf,
-  LOOKALIKE_PROGRAMS,
   PROXY_NAME_PATTERN,
 } from '../../../catalog/plan/image.ts';
-import { WORKLOAD_NAMES, type WorkloadName } from '../../../catalog/plan/workload-names.ts';
+import { type WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, CheckedApplication } from '../subject.ts';
 import type { HttpEntry } from './http-entries.ts';
 import { settingsOf } from './settings.ts';
@@ -56,8 +57,6 @@ export function targetPortOf({ port, targetPort }: ServicePort, group: PodGroup)
   return ports.find(({ name }) => name === targetPort)?.containerPort;
 }
 
-const wordsOf = ({ command, args }: Container) => [...(command ?? []), ...(args ?? [])].map(String);
-
 export const isProxy = (container: Container): boolean =>
   PROXY_NAME_PATTERN.test(imageNameOf(container));
 
@@ -81,72 +80,47 @@ function portsOf(subject: CheckedApplication, group: PodGroup, container: Contai
     .map((port) => ({ name: port.name, containerPort: targetPortOf(port, group) ?? 0 }));
 }
 
-interface Candidate {
-  readonly container: Container;
-  readonly ports: ReturnType<typeof portsOf>;
-  readonly workload: WorkloadName;
-}
-
-/**
- * Scores the evidence that the container is a server of this protocol. Zero means that it is not.
- */
-function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean): number {
-  const protocol = PROTOCOLS[workload];
-  const image = imageNameOf(container);
-  const words = wordsOf(container);
-  const hasPort = ports.some(({ containerPort }) => containerPort === protocol.ports[0]);
-  const hasPortName = ports.some(({ name }) => protocol.portName.test(name ?? ''));
-  const database = serverOf(container);
-  const hasImage = database?.protocol?.name === workload;
-  const speaksOther = !database?.protocol || (database.protocol.http !== undefined && !hasImage);
-  const isLookalike = database ? speaksOther : LOOKALIKE_PROGRAMS.test(image);
-  // The images of some HTTP servers have names that look like a database's companion or proxy, so
-  // known HTTP servers are exempt from this test.
-  const isOtherProgram =
-    !(hasImage && protocol.http) &&
-    (COMPANION_NAME_PATTERN.test(image) || PROXY_NAME_PATTERN.test(image));
-  if (isOtherProgram || (isLookalike && !isNamed)) return 0;
-  // The image of an HTTP server is also used for its agents and tools, which are recognized by
-  // declaring other ports.
-  if (protocol.http && ports.length > 0 && !hasPort && !hasPortName && !isNamed) return 0;
-  if (sentinelPortOf(container) !== undefined && !hasPort) return 0;
-  const hasCommand = [...words, words.join(' ')].some((word) => protocol.command?.test(word));
-  const isTool =
-    COMPANION_NAME_PATTERN.test(container.name) ||
-    PROXY_NAME_PATTERN.test(container.name) ||
-    (ports.length === 0 && /\b(sleep|tail|psql|pg_dump|mysqldump|\w+-cli)\b/.test(words.join(' ')));
-  if (isTool && !hasCommand && !(hasImage && (hasPort || (protocol.http && hasPortName)))) return 0;
-  const hasDataPath = container.volumeMounts?.some((mount) =>
-    protocol.dataPath?.test(mount.mountPath),
-  );
-  const signs = [
-    hasCommand && 4,
-    hasImage && 3,
-    hasPort && (!protocol.hasCommonPort || isNamed) && 2,
-    hasDataPath && (hasPort || ports.length === 0) && 1,
-    hasPortName && isNamed && 1,
-  ];
-  return signs.reduce<number>((sum, sign) => sum + (sign || 0), 0);
-}
-
-/** With `named`, the user has said which protocol it is, so weaker signs are enough. */
+/** With `named`, the user has said which protocol it is, so a port or its name is enough. */
 export function findServer(
   subject: CheckedApplication,
   group: PodGroup,
   named?: WorkloadName,
 ): Server | undefined {
-  const servers = serversOfPod(group.podSpec).map(({ container }) => container);
-  // The catalog decides for the images that it knows. Other programs are judged by their ports.
-  const [best] = group.podSpec.containers
-    .filter((container) => servers.includes(container) || !databaseOf(container))
-    .flatMap((container) => {
-      const ports = portsOf(subject, group, container);
-      return (named ? [named] : WORKLOAD_NAMES).map((workload) => ({ container, ports, workload }));
-    })
-    .map((candidate) => ({ ...candidate, evidence: evidenceFor(candidate, named !== undefined) }))
-    .filter(({ evidence }) => evidence > 0)
-    .sort((left, right) => right.evidence - left.evidence);
-  return best && serverIn(subject, group, best);
+  const ports = (container: Container) => portsOf(subject, group, container);
+  const hasPort = (container: Container, protocol: Protocol) =>
+    ports(container).some(
+      ({ name = '', containerPort }) =>
+        containerPort === protocol.ports[0] || protocol.portName.test(name),
+    );
+  const likely = likelyServersOfPod(group.podSpec, ports);
+  const isOnPvc = ({ volumeMounts = [] }: Container) =>
+    group.podSpec.volumes?.some(
+      (volume) =>
+        volume.persistentVolumeClaim && volumeMounts.some(({ name }) => name === volume.name),
+    );
+  const rankOf = ({ container, recognizedBy }: (typeof likely)[number]) =>
+    (['image', 'command'].includes(recognizedBy) ? 0 : 2) + (isOnPvc(container) ? 0 : 1);
+  for (const server of likely.toSorted((one, other) => rankOf(one) - rankOf(other))) {
+    const {
+      container,
+      database: { protocol },
+      recognizedBy,
+    } = server;
+    const { name, tag } = parseImage(container.image);
+    if (!protocol || protocol.notIn?.test(`${name}:${tag}`)) continue;
+    // Agents and tools use the image of an HTTP server, or the volume of any, but have other ports.
+    const mayBeTool = (protocol.http || recognizedBy === 'mount') && ports(container).length > 0;
+    if (named ? protocol.name === named : !mayBeTool || hasPort(container, protocol))
+      return serverIn(subject, group, { container, workload: protocol.name });
+  }
+  if (!named) return undefined;
+  const container = group.podSpec.containers.find(
+    (one) =>
+      hasPort(one, PROTOCOLS[named]) &&
+      !runsOnlyWatcher(one) &&
+      ![one.name, imageNameOf(one)].some(isCompanionName),
+  );
+  return container && serverIn(subject, group, { container, workload: named });
 }
 
 export function serverIn(

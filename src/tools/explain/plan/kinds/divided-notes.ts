@@ -84,7 +84,7 @@ export function notesOnElection(set: AnySet, roles: readonly KubernetesObject[] 
   const role = (set.spec?.clusters?.length ?? 0) > 1 && findLeaderElectionRole(set, roles);
   if (!role) return [];
   return [
-    `Warning: the members may elect their leader through the Kubernetes API (Role ${nameOf(role)}), as Patroni does. Each cluster would then get its own leader, so keep such a set in one cluster.`,
+    `Warning: the members may elect their leader through the Kubernetes API (Role ${nameOf(role)}). Each cluster would then get its own leader, so keep such a set in one cluster.`,
   ];
 }
 

@@ -5,17 +5,18 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../../../../core/api/ordinal/members.ts';
 import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { membershipOf } from '../../../members/plan/membership.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
-import { explainGaleraWait } from '../databases/galera.ts';
+import { DATABASE_EXPLANATIONS } from '../databases/explanations.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { probeFailure } from '../pods/failed-probe.ts';
 import type { MemberReport, Reason, Step } from '../reason.ts';
 import { failedLookupsOf, notesOnWrongNames } from './failed-lookups.ts';
 
 /**
- * Returns a reason if there is evidence that the members use the DNS names of their peers.
- * Otherwise it returns only a note, because the names may be in a file that we cannot see. In a
- * container's first minutes, only a failed look-up counts.
+ * Returns a reason if there is evidence that the members use the DNS names of their peers, or if the
+ * catalog says that their data holds them. Otherwise it returns only a note, because the names may
+ * be in a file that we cannot see. In a container's first minutes, only a failed look-up counts.
  */
 export function explainPeerDnsWait(
   { set, pods }: Snapshot,
@@ -32,7 +33,9 @@ export function explainPeerDnsWait(
   const obstacles = obstaclesOf(set, service, pods);
   const waits = members.flatMap((member) => member.waits);
   const opens = obstacles.map(({ step }) => step);
-  const bootstrap = explainGaleraWait({ set, pods, opens }, facts);
+  const [bootstrap] = DATABASE_EXPLANATIONS.flatMap(
+    ({ whenAllDown }) => whenAllDown?.({ set, pods, opens }, facts) ?? [],
+  );
   if (bootstrap) return { waits: [bootstrap], notes: [] };
   const isWaiting = waits.some(
     ({ reason, byItself }) =>
@@ -48,7 +51,9 @@ export function explainPeerDnsWait(
   const message = `if the members wait for each other's DNS names, none can become ready: ${causes}`;
   const usesNames = (pod: Pod) =>
     names.test(`${JSON.stringify(pod.spec)} ${probeFailure(pod, 'readiness', facts)}`);
-  if (!isLogged && !pods.some(usesNames)) return { waits: [], notes: [message] };
+  const { addresses } = membershipOf(set, []);
+  const storesNames = addresses !== undefined && addresses.form !== 'pod-ip';
+  if (!isLogged && !storesNames && !pods.some(usesNames)) return { waits: [], notes: [message] };
   return { waits: [{ reason: 'PeersUnresolvable', message, opens, byItself: false }], notes: [] };
 }
 

@@ -7,7 +7,7 @@ import type { Reason } from '../reason.ts';
 
 /** How the resolvers of C, Go, Java, Node.js, BusyBox and the databases report an unknown name. */
 const FAILED_LOOKUP =
-  /NXDOMAIN|ENOTFOUND|EAI_AGAIN|no (such )?host|unknown ?(mysql server |server )?host|host ?not ?found|not known|name resolution|bad address|translate host|(not|n't|unable to|failed to) resolve|server can't find/i;
+  /NXDOMAIN|ENOTFOUND|EAI_AGAIN|no (such )?host|unknown ?((\w+ )?server )?host|host ?not ?found|not known|name resolution|bad address|translate host|(not|n't|unable to|failed to) resolve|server can't find/i;
 
 /** The lines in which the pod's containers and probes report a name that does not resolve. */
 export function failedLookupsOf(pod: Pod, facts: ClusterFacts): string[] {

@@ -6,7 +6,7 @@ import { NO_LEADER } from '../../../../core/api/ordinal/condition-names.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import { multipleLeadersProblem } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
 import { plainKubectl } from '../command.ts';
-import { patroniFailoverStep } from '../databases/postgresql.ts';
+import { DATABASE_EXPLANATIONS } from '../databases/explanations.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
 
@@ -24,7 +24,11 @@ export function explainLeader(set: AnySet, facts: ClusterFacts): Reason | undefi
   const { message } = findCondition(status.conditions, NO_LEADER) ?? {};
   if (message === undefined) return undefined;
   const members = status.selector ? [`--selector=${status.selector}`] : [];
-  const { how, commands } = patroniFailoverStep(set, memberPodsOf(set, facts.pods)) ?? {
+  const pods = memberPodsOf(set, facts.pods);
+  const [step] = DATABASE_EXPLANATIONS.flatMap(
+    ({ withoutLeader }) => withoutLeader?.(set, pods) ?? [],
+  );
+  const { how, commands } = step ?? {
     how: 'ask the database which member leads; if one does, make spec.leader.selector match its labels:',
     commands: [plainKubectl('get', 'pods', '-n', namespaceOf(set), ...members, '--show-labels')],
   };
