@@ -20,7 +20,7 @@ export interface Database {
   readonly official?: RegExp;
   /** Matches a command that starts the server, if that of its protocol does not. */
   readonly command?: RegExp;
-  /** Matches the names of its client programs, unless they end in `-cli`, `-client` or `-backup`. */
+  /** Matches the names of its clients, unless they end in `-cli`, `-client` or `-backup`. */
   readonly clients?: RegExp;
   /** Matches a command that starts a server which stores none of its data, such as a router. */
   readonly otherRole?: RegExp;

@@ -136,7 +136,7 @@ export const replicaSetsOf = (
     .filter(({ workload, follows }) => follows.includes(set) && ordinalsOf(workload).length > 0)
     .map(({ workload }) => workload);
 
-/** A Sentinel discovers the replicas of its primary, so it also watches a set that it does not name. */
+/** A Sentinel discovers the replicas of its primary, so it also watches sets that it omits. */
 export function watcherOfPrimary(
   set: AnySet,
   near: { workloads: readonly KubernetesObject[]; sentinels: readonly KubernetesObject[] },

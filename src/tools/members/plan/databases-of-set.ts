@@ -12,7 +12,7 @@ export const databasesOfSet = (set: AnySet): Database[] =>
     .flatMap(serversOfPod)
     .map(({ database }) => database);
 
-/** The catalog may take a script that also calls a client for that client, so the settings count. */
+/** The catalog may take a script for a client that it calls, so the settings count too. */
 export const runsServerOf = (program: ClusteringProgram, set: AnySet, settings: string) =>
   databasesOfSet(set).some(({ protocol }) => protocol === program.database.protocol) ||
   program.watcher?.startsServer.test(settings) === true;

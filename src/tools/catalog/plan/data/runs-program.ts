@@ -129,6 +129,6 @@ export function runsOnlyWatcher(container: Container): boolean {
   );
 }
 
-/** The database of a container whose command starts the server through a program such as Patroni. */
+/** The database that a container's command starts through a program such as Patroni. */
 export const managedDatabaseOf = (container: Container) =>
   CLUSTERING_PROGRAMS.find((one) => one.managesServer && starts(one, lineOf(container)))?.database;

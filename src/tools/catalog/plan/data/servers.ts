@@ -31,19 +31,30 @@ export const serversOfPod = (pod: Partial<PodSpec>) => serversAmong(pod, recogni
  * known, and any unknown program with the port of a protocol.
  */
 export const likelyServersOfPod = (pod: Partial<PodSpec>, portsOf: PortsOf) =>
-  serversAmong(pod, (container) => guess(container, portsOf));
+  serversAmong(
+    pod,
+    (container) => guess(container, portsOf),
+    // The script of an unknown image may call a client, and still serve the port.
+    (server) =>
+      !hasKnownImage(server) &&
+      !!byPort(server.container, portsOf(server.container), [server.database]),
+  );
 
 type PortsOf = (container: Container) => readonly ContainerPort[];
 
 function serversAmong(
   { containers, initContainers }: Partial<PodSpec>,
   serverIn: (container: Container) => Server | undefined,
+  isSure: (candidate: Server) => boolean = () => false,
 ): Server[] {
   const sidecars = (initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const candidates = [...(containers ?? []), ...sidecars]
     .flatMap((container) => serverIn(container) ?? [])
     .filter(({ container }) => !runsOnlyWatcher(container))
-    .filter((candidate) => !runsOtherProgram(candidate) || managedDatabaseOf(candidate.container));
+    .filter(
+      (candidate) =>
+        !runsOtherProgram(candidate) || isSure(candidate) || managedDatabaseOf(candidate.container),
+    );
   return candidates.filter((candidate) => !accompaniesServer(candidate, candidates));
 }
 

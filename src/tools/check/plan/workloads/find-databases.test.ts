@@ -18,6 +18,7 @@ test.each<[string, Partial<Container>]>([
     { image: 'own', volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }] },
   ],
   ['mysql', { image: 'own', ...port(3306) }],
+  ['mysql', { image: 'own', command: ['sh', '-c', 'sleep 5; serve'], ...port(3306) }],
   ['redis', { image: 'own', command: ['sh', '-c', 'exec valkey-server /etc/valkey.conf'] }],
   ['mongodb', { image: 'percona/percona-server-mongodb:8' }],
   ['etcd', { image: 'etcd:3.6' }],

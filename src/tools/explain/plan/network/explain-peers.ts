@@ -14,9 +14,9 @@ import type { MemberReport, Reason, Step } from '../reason.ts';
 import { failedLookupsOf, notesOnWrongNames } from './failed-lookups.ts';
 
 /**
- * Returns a reason if there is evidence that the members use the DNS names of their peers, or if the
- * catalog says that their data holds them. Otherwise it returns only a note, because the names may
- * be in a file that we cannot see. In a container's first minutes, only a failed look-up counts.
+ * Returns a reason if there is evidence that the members use the DNS names of their peers, or if
+ * their data holds them. Otherwise it returns only a note, because the names may be in a file
+ * that we cannot see. In a container's first minutes, only a failed look-up counts.
  */
 export function explainPeerDnsWait(
   { set, pods }: Snapshot,
