@@ -306,7 +306,7 @@ const changedSecret = (passwords: RestoredPasswords): PreviewedObject => ({
   object: passwords.live,
   action: 'overwrite',
   isClusterScoped: false,
-  remark: `it gets the backup's ${keysText(changedKeys(passwords))}; the present values are kept`,
+  remark: `the backup replaces its ${keysText(changedKeys(passwords))}; an undo returns the present values`,
 });
 
 function replacedClaims({ member, volumes }: RestoredMember): PreviewedObject[] {

@@ -241,7 +241,9 @@ async function tryHook({ client, connection }: OpenCluster, call: Call, work: Op
     const isUnsent =
       error instanceof StreamFailure &&
       (isRefusedWith(error, 500, 503) || NOT_STARTED.test(error.message));
-    if (isUnsent || !(signal.aborted || error instanceof StreamFailure)) call.running = undefined;
+    // The server has refused the request, as for a container that the pod lacks.
+    const isOver = isUnsent || isRefusedWith(error, 400, 401, 403, 404);
+    if (isOver || !(signal.aborted || error instanceof StreamFailure)) call.running = undefined;
     throw isUnsent ? new ServerUnavailableError(error) : error;
   }
 }

@@ -37,7 +37,7 @@ import { isDamaged, dumpSnapshotArguments } from './repositories.ts';
 import { visitSnapshot } from './restic-files.ts';
 import type { ResticStore } from './restic-store.ts';
 import { restoreOutcomeOf, EXPECTED_ERRORS } from './restore-errors.ts';
-import { unlinkSharedInodesScript } from './shared-inodes.ts';
+import { deleteUnsafeFilesScript } from './unsafe-files.ts';
 
 /** Throws unless restic has succeeded: `ORD_BACKUP_DAMAGED` if the data is the cause. */
 type Judge = (outcome: ExecOutcome, volume: StoredVolumeFiles, what: string) => Promise<void>;
@@ -171,6 +171,9 @@ async function write(
     return;
   }
   const excluded = ['lost+found', ...(await reportStorageEntries(shell, { path, claim }, work))];
+  // Holes are made only if the original files had some. Otherwise the space that a database has
+  // preallocated for its log would become holes.
+  const keepsHoles = diskBytes < bytes * SPARSE_SHARE;
   const words = [
     'restore',
     '--no-lock',
@@ -180,12 +183,10 @@ async function write(
     ...(mayEmpty ? ['--delete'] : []),
     ...excluded.map((name) => `--exclude=/${name}`),
     '--exclude-xattr=security.selinux',
-    // `--sparse` is used only if the original files were sparse. Otherwise it would turn space that
-    // a database has preallocated for its log into holes.
-    ...(diskBytes < bytes * SPARSE_SHARE ? ['--sparse'] : []),
+    ...(keepsHoles ? ['--sparse'] : []),
   ];
   // A new volume needs this too, because a run that has failed may have linked an incomplete file.
-  const before = unlinkSharedInodesScript(path, excluded);
+  const before = deleteUnsafeFilesScript(path, { excluded, keepsHoles });
   const restore = () =>
     restic(words, { what: `writing PVC ${claim}`, expected: EXPECTED_ERRORS, before });
   // restic does not delete old files when it restores an empty snapshot, so the volume is emptied

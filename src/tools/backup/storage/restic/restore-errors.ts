@@ -2,7 +2,7 @@
 import type { ExecOutcome } from '../../../../core/client/exec-stream.ts';
 import { CHOWN_REFUSALS } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { messageOf } from './outcome.ts';
-import { SHARED_INODES_LEFT } from './shared-inodes.ts';
+import { UNSAFE_FILES_LEFT } from './unsafe-files.ts';
 
 const OF_OWNER = `"message":"[Ll]chown.*: ${CHOWN_REFUSALS}"`;
 /**
@@ -28,7 +28,7 @@ export type RestoreOutcome =
 
 export function restoreOutcomeOf({ exitCode, stderr }: ExecOutcome): RestoreOutcome {
   if (exitCode === 0) return { is: 'written', unowned: [] };
-  if (exitCode === SHARED_INODES_LEFT) return { is: 'blocked-by-old-files' };
+  if (exitCode === UNSAFE_FILES_LEFT) return { is: 'blocked-by-old-files' };
   const lines = stderr.toString().split('\n').filter(Boolean);
   // restic prints its count only if it has gone through all files.
   const hasFinished = /There were \d+ errors/.test(lines.at(-1) ?? '');
