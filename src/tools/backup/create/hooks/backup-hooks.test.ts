@@ -7,7 +7,7 @@ import type { Transport } from '../../../../core/client/transport.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { withHooks } from './backup-hooks.ts';
 
-async function runHookVia(api: WebSocketServer, warn = (_: string) => {}) {
+async function runHookVia(api: WebSocketServer, warn: (text: string) => void = () => {}) {
   onTestFinished(() => api.close());
   await once(api, 'listening');
   const metadata = { namespace: 'shop', name: 'db' };

@@ -10,6 +10,7 @@ const facts = {
   nowMs: 0,
   pods: [
     {
+      apiVersion: 'v1',
       kind: 'Pod',
       metadata: { namespace: 'shop', name: 'db-0' },
       spec: { volumes },
