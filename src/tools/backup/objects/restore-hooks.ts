@@ -1,8 +1,7 @@
 // Velero's restore hooks, which an application may rely on and which Ordinal does not run. Pure.
 import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
-import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { titleOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { warningOf, type Warning } from '../../../core/base/pure/warning.ts';
-import { titleOf } from './stored-objects.ts';
 
 const RESTORE_HOOK = /^(init|post)\.hook\.restore\.velero\.io\/(command|container-image)$/;
 

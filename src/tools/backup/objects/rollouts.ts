@@ -3,6 +3,7 @@
 import type { ControllerRevision, Pod } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
+  titleOf,
   controllerOf,
   controllerReference,
   isControlledBy,
@@ -32,7 +33,7 @@ import {
 } from './member-revisions.ts';
 import type { ReadObjects } from './read-objects.ts';
 import { isRevision, ordinalInName, setWithRevisionTemplate } from './set-objects.ts';
-import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
+import { isUnexpectedObjectError } from './stored-objects.ts';
 
 /** On the stored revision of a set whose update was undone: all members run this revision. */
 const UNDONE = 'ordinal.dev/update-undone';

@@ -11,7 +11,6 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { groupKindOf, isClaim, isVolume } from '../../../core/api/meta/group-kind.ts';
 import {
-  titleOf,
   controllerOf,
   isTerminating,
   keyOf,
@@ -266,5 +265,3 @@ const ASSIGNED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   '/Pod': ['nodeName', 'ephemeralContainers'],
   '/Namespace': ['finalizers'],
 };
-
-export { titleOf };

@@ -2,6 +2,7 @@
 import type { PersistentVolumeClaim, StorageClass } from '../../../core/api/generated/types.ts';
 import { groupKindOf, isClaim } from '../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   keyOf,
   nameOf,
   namespaceOf,
@@ -22,7 +23,6 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import { CLAIM_SUBJECT } from '../objects/set-name.ts';
-import { titleOf } from '../objects/stored-objects.ts';
 import { withExistingClasses, bindingOf } from './claims/restore-class.ts';
 import { findEarlierCopy } from './copies/earlier-copy.ts';
 import { conflictsOf } from './creation/restore-objects.ts';

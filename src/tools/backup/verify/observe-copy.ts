@@ -2,6 +2,7 @@
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type { ConfigMap, Pod, Service } from '../../../core/api/generated/types.ts';
 import {
+  titleOf,
   controllerOf,
   nameOf,
   namespaceOf,
@@ -23,7 +24,6 @@ import { liveSet } from '../../members/live-set.ts';
 import { hasRecordedRevision } from '../objects/member-revisions.ts';
 import { notesOtherRevisions } from '../objects/rollouts.ts';
 import type { SetName } from '../objects/set-name.ts';
-import { titleOf } from '../objects/stored-objects.ts';
 import type { ReadBackup } from '../read/read-backup.ts';
 import { awaitWorkloads, belongsTo } from '../restore/in-place/await-members.ts';
 import { containerWithData } from './plan/server-crash.ts';

@@ -5,6 +5,7 @@ import type {
   PersistentVolumeClaim,
 } from '../../../core/api/generated/types.ts';
 import {
+  titleOf,
   isTerminating,
   nameOf,
   uidOf,
@@ -50,7 +51,6 @@ import {
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { deleteNamespace, deleteClaim } from '../../../core/volume-guard/guard.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
-import { titleOf } from '../objects/stored-objects.ts';
 import { applyCopyQuota } from '../restore/isolated/copy-quota.ts';
 
 const TRIAL_COPY = { is: 'own-copy', of: 'the verification' } as const;

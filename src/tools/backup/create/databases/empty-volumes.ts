@@ -2,6 +2,7 @@
 import { namedPodTemplatesOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import {
+  titleOf,
   keyOf,
   nameOf,
   namespaceOf,
@@ -24,7 +25,6 @@ import {
 import { excludedPaths } from '../../format/exclusions.ts';
 import type { VolumeMeasure } from '../../format/volume-record.ts';
 import type { ClaimUser } from '../../objects/claim-users.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { writesTo } from '../plan/stopping.ts';
 
 /** `empty`: the pod kept running, because a look found no file before and after the copy. */

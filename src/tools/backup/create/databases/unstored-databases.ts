@@ -2,7 +2,12 @@
 // hostPath or an NFS share that the pod names directly.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { matches } from '../../../../core/api/meta/labels.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  titleOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -35,7 +40,6 @@ import type { LookResult } from '../../../stops/plan/finding-states.ts';
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import { missingDatabaseOf } from '../../format/partial.ts';
 import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { scopesOfUsers } from '../../objects/volume-records.ts';
 
 /** Deep enough for `18/docker/global/pg_control`, and shallow enough for a large share. */

@@ -2,6 +2,7 @@
 import { namedPodTemplatesOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import { groupKindOf, isClaim, isVolume } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   isTerminating,
   keyOf,
   nameOf,
@@ -31,7 +32,7 @@ import { CLAIM_SUBJECT, isSetName, otherKindHint, type SetName } from '../../obj
 import { isMemberClaim } from '../../objects/set-objects.ts';
 import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { finishedJobNotes, isFinishedJob } from '../../objects/stored-jobs.ts';
-import { isBackedUp, isUserCreated, titleOf } from '../../objects/stored-objects.ts';
+import { isBackedUp, isUserCreated } from '../../objects/stored-objects.ts';
 import { matchesAnyNamespace } from '../../plan/namespace-patterns.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */

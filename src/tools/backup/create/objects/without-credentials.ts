@@ -1,9 +1,8 @@
 // Keeps the Secrets that open a restic location out of the backups in that location. Pure.
 import type { Secret } from '../../../../core/api/generated/types.ts';
 import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
-import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { isRestic, NAMESPACE_ACCESS_NAME } from '../../plan/restic-names.ts';
 import type { BackupObjects } from './backup-objects.ts';
 

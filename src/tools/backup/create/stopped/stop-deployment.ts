@@ -7,6 +7,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   controllerOf,
   nameOf,
   namespaceOf,
@@ -26,7 +27,7 @@ import {
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { selectsPod } from '../../../stops/plan/other-members.ts';
 import { namedClaims, podsUsing } from '../../objects/claim-users.ts';
-import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
+import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { forbidsStopping, writesTo } from '../plan/stopping.ts';
 import {
   markOutgoing,

@@ -1,6 +1,6 @@
 // Says what the annotations of PVCs leave out of a backup, and which of their paths match nothing.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { keyOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, keyOf } from '../../../../core/api/meta/object.ts';
 import { isBlock } from '../../../../core/api/storage/volume-disk.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { mountPathOf, outputOf, type Shell } from '../../../../core/volume-copy/helper-job.ts';
@@ -8,7 +8,6 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { LeftOutItem } from '../../format/backup-format.ts';
 import { excludedPaths } from '../../format/exclusions.ts';
 import { partOf } from '../../format/partial.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { EXCLUDE_ANNOTATION, isExcluded } from '../../plan/excluded-claims.ts';
 import type { BackupOutput } from './part-writer.ts';
 

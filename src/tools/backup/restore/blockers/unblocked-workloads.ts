@@ -1,6 +1,6 @@
 // Handles a workload that no blocker can keep from starting: it has to be stopped, and whatever
 // would start it again has to be suspended.
-import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { sleep, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -19,7 +19,6 @@ import {
 } from '../../../owners/plan/suspension.ts';
 import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
 import { type ClaimWorkload, readWorkloadOwners } from '../../objects/claim-workloads.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 
 export interface UnblockableWorkloads {
   /** The workloads that cannot be blocked, each with the reason. */

@@ -5,14 +5,13 @@ import type {
   StorageClass,
   VolumeAttributesClass,
 } from '../../../../core/api/generated/types.ts';
-import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { volumeAttributesClasses } from '../../../../core/api/other-resources.ts';
 import { storageClasses } from '../../../../core/api/resources.ts';
 import { NO_PROVISIONER } from '../../../../core/api/storage/has-driver.ts';
 import { warningOf, type Warn } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
 
 type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;

@@ -1,7 +1,7 @@
 // Fits the objects of a backup to the storage of this cluster, before anything is created.
 import type { StorageClass } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, isClaim, isVolume } from '../../../../core/api/meta/group-kind.ts';
-import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { csiDrivers, ingressClasses } from '../../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
@@ -22,7 +22,6 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { namedVolumeOf } from '../../objects/plan/own-volume.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import {
   defaultAmong,

@@ -7,6 +7,7 @@ import type {
 import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import {
+  titleOf,
   isControlledBy,
   keyOf,
   nameOf,
@@ -26,7 +27,6 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/judge-emptiness.ts';
 import { ownVolumeOf, namedVolumeOf } from '../../objects/plan/own-volume.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { defaultAmong } from '../plan/cluster-storage.ts';
 import { withUsableAttributesClasses } from './attributes-class.ts';

@@ -7,6 +7,7 @@ import {
 import type { Secret } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, apiGroupOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   keyOf,
   nameOf,
   namespaceOf,
@@ -17,7 +18,6 @@ import { isBelow } from '../../../catalog/plan/data/data-paths.ts';
 import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
 import { isBlockingAlias } from '../../../databases/blocking-alias.ts';
 import { sharedVolumesOf, volumeText, writtenVolumesOf } from '../../objects/shared-volumes.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { originalsOf } from '../plan/copy-record.ts';
 import type { RestoreDecision } from '../plan/decide-restore.ts';
 import { BEFORE_NAME } from './setting-lines.ts';

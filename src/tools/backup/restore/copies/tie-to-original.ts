@@ -1,6 +1,6 @@
 // Decides whether the settings of members that depend on each other tie a new copy to the original.
 // Other settings would not help, because such members may keep the names in their data too. Pure.
-import { type KubernetesObject, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, type KubernetesObject, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { PEER_FACTS } from '../../../catalog/plan/clustering-programs.ts';
 import { keepsShortNames, namesOwnService, type Copying } from '../../../databases/copying.ts';
@@ -11,7 +11,6 @@ import { memberSettingsOf } from '../../../members/plan/member-settings.ts';
 import type { MembershipFacts } from '../../../members/plan/membership.ts';
 import { asSet } from '../../../members/plan/sentinels.ts';
 import { inNamespace } from '../../objects/renamed-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 
 type Original = MembershipFacts & { readonly set: AnySet };
 

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { apiGroupOf, groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   controllerOf,
   nameOf,
   namespaceOf,
@@ -15,7 +16,6 @@ import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.
 import { isCoordinationRecord } from '../../../members/plan/coordination-record.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
 import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { existenceIn } from '../objects/live-object.ts';
 import { dependsOnMissing } from '../objects/object-needs.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

@@ -1,14 +1,13 @@
 // Warns if a workload is restored without its Helm release. The workload runs, but `helm upgrade`
 // no longer finds it.
 import { releaseRecordSelector } from '../../../../core/api/meta/helm-release.ts';
-import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isHelmRecordOf, releaseOf } from '../../objects/helm-release.ts';
 import { ownerOfSets } from '../../objects/operated-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 
 /**

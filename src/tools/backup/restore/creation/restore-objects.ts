@@ -6,6 +6,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   nameOf,
   namespacedName,
   namespaceOf,
@@ -25,7 +26,6 @@ import { byNamespace } from '../../objects/claim-users.ts';
 import { storedLabels } from '../../objects/namespace-facts.ts';
 import { viewNamespace } from '../../objects/namespace-view.ts';
 import { namedVolumeOf } from '../../objects/plan/own-volume.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { BlockerOptions } from '../blockers/blockers.ts';
 import { createClaimFromBackup } from '../claims/new-volumes.ts';

@@ -1,6 +1,6 @@
 // Creates the objects of a restore, and keeps going when the cluster rejects one: a later object
 // may remove the cause, as the Deployment of a conversion webhook does.
-import { type KubernetesObject, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, type KubernetesObject, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { StatusError } from '../../../../core/api/meta/status-error.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { sleep, monotonicMs, systemClock } from '../../../../core/base/clock.ts';
@@ -10,7 +10,6 @@ import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withoutRefusedAddress } from '../../objects/fixed-addresses.ts';
 import { withInvalidSetAnnotation } from '../../objects/invalid-sets.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectCreator, TwoStepCreation } from '../objects/create-objects.ts';
 import { dependsOnMissing } from '../objects/object-needs.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

@@ -1,6 +1,6 @@
 // Creates a set in the middle of its rollout. Only the controller may write the revisions into the
 // status. So the set is created with its old template and no members, and is then updated.
-import { namespacedName } from '../../../../core/api/meta/object.ts';
+import { titleOf, namespacedName } from '../../../../core/api/meta/object.ts';
 import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { RESTORED_INVALID } from '../../../../core/api/ordinal/mistakes-policy.ts';
 import {
@@ -14,7 +14,6 @@ import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { withInvalidSetAnnotation } from '../../objects/invalid-sets.ts';
 import type { MemberRevisions } from '../../objects/member-revisions.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 
 /**
  * How long to wait for the controller to record a revision, which it normally does at once. If no

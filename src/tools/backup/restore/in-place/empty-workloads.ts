@@ -4,6 +4,7 @@ import { podReferences } from '../../../../core/api/core/pod/pod-references.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   controllerOf,
   keyOf,
   nameOf,
@@ -27,7 +28,7 @@ import type { LookResult } from '../../../stops/plan/finding-states.ts';
 import { examineDatabases } from '../../create/databases/examine-databases.ts';
 import { mountRequestsOf, podsUsing } from '../../objects/claim-users.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
-import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
+import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { restoredMembers, type RestoredMember, type RestoredVolume } from './restored-members.ts';

@@ -2,7 +2,7 @@
 // restore picks such a backup unless it is named.
 import type { Secret } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { nameOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, nameOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
@@ -23,7 +23,6 @@ import type { BackupLocation } from '../../format/backup-location.ts';
 import { readClusterIdentity, clusterOriginOf } from '../../format/cluster-id.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { isRestic } from '../../plan/restic-names.ts';
 import { type RestoreRecord, undoArguments } from '../../plan/restore-record.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';

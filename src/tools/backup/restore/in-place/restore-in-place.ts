@@ -1,7 +1,7 @@
 // `ordinal restore --in-place`: returns all PVCs of a running application to a backup at once, so
 // that none of its members can pass its newer data on to the others.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
@@ -13,7 +13,6 @@ import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
 import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { assertClaimsStillExist } from '../claims/claim-identity.ts';
 import { markClaimsOfStartedCopy } from '../copies/earlier-copy.ts';
 import { findMissingObjects } from '../creation/missing-objects.ts';

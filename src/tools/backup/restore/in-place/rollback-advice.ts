@@ -9,6 +9,7 @@ import {
 } from '../../../../core/api/meta/helm-release.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import {
+  titleOf,
   controllerOf,
   isControlledBy,
   nameOf,
@@ -29,7 +30,6 @@ import type { Client, ListSelection } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { manifestWordsOf, revisionOfRecord } from '../../objects/helm-release.ts';
 import { setWithRevisionTemplate } from '../../objects/set-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 
 export interface UpgradedWorkload {

@@ -3,7 +3,7 @@
 import { podTemplateOf, podSpecsOf } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { LabelSelector } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, apiGroupOf } from '../../../../core/api/meta/group-kind.ts';
-import { namespacedName, nameOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, namespacedName, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
   isAlreadyExists,
@@ -30,7 +30,7 @@ import {
 } from '../../objects/plan/isolation-policy.ts';
 import { workloadObjects } from '../../objects/set-objects.ts';
 import { sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
-import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
+import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { selectionOf, type RestoreDecision } from '../plan/decide-restore.ts';

@@ -6,6 +6,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   isTerminating,
   nameOf,
   namespaceOf,
@@ -26,7 +27,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
 import { pollUntilDefined } from '../../../../core/client/poll.ts';
 import { adoptsClaims } from '../../../catalog/plan/judge-recovery.ts';
-import { titleOf, withoutAssignedFields } from '../../objects/stored-objects.ts';
+import { withoutAssignedFields } from '../../objects/stored-objects.ts';
 import { userAdditionsPatch, differsFromLiveObject } from './existing-objects.ts';
 
 /** How long the server may take to serve the kind of a new CRD. */

@@ -1,10 +1,9 @@
 // `--exclude-namespace` and `--exclude-kind` of a restore. Pure.
 import { groupKindOf, apiGroupOf, isVolume } from '../../../../core/api/meta/group-kind.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { type Warn } from '../../../../core/base/pure/warning.ts';
 import { homeNamespaceOf } from '../../objects/home-namespace.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { isPattern, matchesNamespace } from '../../plan/namespace-patterns.ts';
 
 export interface Exclusions {

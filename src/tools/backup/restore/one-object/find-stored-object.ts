@@ -2,6 +2,7 @@
 // objects, so the backups are read in turn.
 import { groupKindOf } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   controllerOf,
   keyOf,
   nameOf,
@@ -22,7 +23,6 @@ import { isCutShort } from '../../format/partial.ts';
 import { backupViewForScope } from '../../format/scope-view.ts';
 import { mayBelongToWorkload } from '../../objects/read-objects.ts';
 import { ordinalInName } from '../../objects/set-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { readBackup, type ReadBackup } from '../../read/read-backup.ts';
 import { cutShortText, failedVerificationText } from '../../retention/last-backup.ts';
 import { describeRelatedBackups } from '../../retention/read-history.ts';

@@ -1,7 +1,7 @@
 // Decides whether the word after the source names one object, such as `ingress/front`, or an
 // application with its volumes.
 import { parseOneObject } from '../../../../core/api/meta/object-arguments.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { resourcesNamed } from '../../../../core/client/object-words.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -11,7 +11,7 @@ import { scopeName } from '../../format/backup-format.ts';
 import { scopesIn } from '../../format/scope-view.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { parseBuiltInSubject, setKeyOf } from '../../objects/set-name.ts';
-import { isBackedUpKind, titleOf } from '../../objects/stored-objects.ts';
+import { isBackedUpKind } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { describeRelatedBackups } from '../../retention/read-history.ts';
 import { openLocation } from '../../storage/open-location.ts';

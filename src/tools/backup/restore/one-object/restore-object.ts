@@ -3,6 +3,7 @@
 import type { OwnerReference } from '../../../../core/api/generated/types.ts';
 import { groupKindOf, isVolume } from '../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   controllerOf,
   isTerminating,
   namespaceOf,
@@ -16,7 +17,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { ENCRYPTED_SUFFIX, isEncrypted, OBJECTS_FILE } from '../../format/backup-format.ts';
-import { accountOfToken, titleOf } from '../../objects/stored-objects.ts';
+import { accountOfToken } from '../../objects/stored-objects.ts';
 import {
   commandFor,
   isOfCustomKind,

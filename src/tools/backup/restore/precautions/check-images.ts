@@ -1,7 +1,7 @@
 // A restore in place keeps the present images. If an upgrade has damaged the data, the newer
 // version would damage the restored data again.
 import { podTemplateOf } from '../../../../core/api/core/pod/pod-specs.ts';
-import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { memberClaimParts, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import {
@@ -16,7 +16,6 @@ import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { isRenderedBy } from '../../objects/helm-release.ts';
 import { isUndone, setVersionsToRestore } from '../../objects/rollouts.ts';
 import { CLAIM_SUBJECT } from '../../objects/set-name.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { workloadKeyOf } from '../claims/unmounted-claims.ts';
 import { readOutdatedMembers, type OutdatedMember } from '../in-place/finish-rollbacks.ts';
 import { imagesOf, rollbackAdvice, type UpgradedWorkload } from '../in-place/rollback-advice.ts';

@@ -1,6 +1,11 @@
 // The precautions against objects that would affect the original once a restore has created them.
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  titleOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../../../core/api/meta/status-error.ts';
 import { isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -9,7 +14,6 @@ import { asDoubt, asNote, asWarning, type Concern } from '../../../../core/base/
 import { membershipOf } from '../../../members/plan/membership.ts';
 import { coordinationRecords } from '../../../members/read-coordination-records.ts';
 import { isMemberClaim } from '../../objects/set-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { waysToReachOriginal, originalNamesOf, sharedFilesOf } from '../copies/reach.ts';
 import { isolationChanges } from '../isolated/isolation-changes.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';

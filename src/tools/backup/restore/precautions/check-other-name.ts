@@ -1,9 +1,8 @@
 // Refuses the refresh of a set with another name than the original's, if the data would not fit it.
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, nameOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { membershipOf } from '../../../members/plan/membership.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { namesInDataError } from '../prepare/open-refresh.ts';
 import type { CheckedRestore } from './precaution.ts';
 

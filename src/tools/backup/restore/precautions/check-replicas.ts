@@ -1,12 +1,11 @@
 // A replica of PostgreSQL, MySQL or MariaDB keeps the address of its primary in its volume, with a
 // password. In a copy, it would replicate from the original.
 import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
-import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { quoted, quotedCommand } from '../../../../core/base/pure/command.ts';
 import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { membershipOf } from '../../../members/plan/membership.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { DNS_RULES } from '../isolated/isolation.ts';
 import { isForCopy } from '../plan/decide-restore.ts';
 import { refreshCommand } from '../request/restore-command.ts';

@@ -1,12 +1,16 @@
 // The precaution against a copy whose settings have the cluster IP of a Service of the original.
 import type { Service } from '../../../../core/api/generated/types.ts';
-import { keyOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import {
+  titleOf,
+  keyOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { services } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { BEFORE_NAME, linesOf } from '../copies/setting-lines.ts';
 import { mayBeBesideOriginal } from './check-new-objects.ts';
 import type { CheckedRestore } from './precaution.ts';

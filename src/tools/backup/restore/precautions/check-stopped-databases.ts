@@ -3,7 +3,7 @@
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { asLoss, type Concern, isLoss } from '../../../../core/base/pure/concern.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
@@ -14,7 +14,6 @@ import { basisText, stopLossesOf } from '../../../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../../../stops/read-databases.ts';
 import { examineStops } from '../../../stops/review-stops.ts';
 import { byNamespace, podsUsing } from '../../objects/claim-users.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { claimsOf, emptyInBackup, spareEmptyWorkloads } from '../in-place/empty-workloads.ts';
 import { planInPlace } from '../in-place/in-place-plan.ts';
 import { planMember } from '../in-place/restore-member.ts';

@@ -1,11 +1,10 @@
 // The precautions about PVCs that keep their names, and about their earlier volumes.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, nameOf } from '../../../../core/api/meta/object.ts';
 import { asDoubt, asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { withoutLostVolumes } from '../../../../core/client/lost-volumes.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { droppedDataSources } from './data-sources.ts';
 import type { CheckedRestore } from './precaution.ts';
 import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';

@@ -1,6 +1,6 @@
 // Warns when a set now has fewer members than its backup. The data may need all of them, as voters
 // or as shards, and a restore does not scale the set.
-import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { isStopped, isSet } from '../../../../core/api/ordinal/any-set.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/members.ts';
@@ -11,7 +11,6 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { abbreviatedList } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import { liveSet } from '../../../members/live-set.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { restoreArguments } from '../../plan/restore-record.ts';
 import { stallNote } from '../in-place/in-place-plan.ts';
 import { storedSubject } from '../request/open-backup.ts';

@@ -6,13 +6,12 @@ import {
   podTemplateOf,
 } from '../../../../core/api/core/pod/pod-specs.ts';
 import type { Container } from '../../../../core/api/generated/types.ts';
-import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { titleOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { podWorkloadOf } from '../../../catalog/plan/data/workload.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { hasHigherMajor } from '../../../catalog/plan/versions.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import type { ReplacedWorkload } from './precaution.ts';
 
 /** A clause for each container that can write to a restored PVC with a higher major version. */

@@ -1,6 +1,6 @@
 // Tells the user who else manages the application that is about to be restored.
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { namespaceOf } from '../../../../core/api/meta/object.ts';
+import { titleOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { findOwners } from '../../../owners/find-owners.ts';
@@ -8,7 +8,6 @@ import { isSuspended } from '../../../owners/plan/suspension.ts';
 import { claimWorkloads, blockerObstacle, listWorkloads } from '../../objects/claim-workloads.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 
 export async function reportOwners(

@@ -2,6 +2,7 @@
 import type { Condition } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import {
+  titleOf,
   controllerOf,
   nameOf,
   namespaceOf,
@@ -23,7 +24,6 @@ import {
   databaseKindOf,
 } from '../../../catalog/plan/judge-recovery.ts';
 import { isDatabaseCustomResource } from '../../objects/operated-objects.ts';
-import { titleOf } from '../../objects/stored-objects.ts';
 import { collectionOf } from '../objects/create-objects.ts';
 import { operatorHealth, type Health } from '../plan/operator-health.ts';
 import { notesOnStoppedSets } from './stopped-sets.ts';

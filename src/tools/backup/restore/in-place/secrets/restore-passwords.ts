@@ -5,6 +5,7 @@ import { claimNames } from '../../../../../core/api/core/volume/claims-of-pod.ts
 import type { Pod, Secret } from '../../../../../core/api/generated/types.ts';
 import { groupKindOf } from '../../../../../core/api/meta/group-kind.ts';
 import {
+  titleOf,
   nameOf,
   namespacedName,
   namespaceOf,
@@ -26,7 +27,6 @@ import { readSettingObjects } from '../../../../members/setting-objects.ts';
 import { CLOCK_SKEW_MS_MAX, sha256 } from '../../../format/backup-format.ts';
 import { claimWorkloads, listWorkloads } from '../../../objects/claim-workloads.ts';
 import type { NamespaceView } from '../../../objects/namespace-view.ts';
-import { titleOf } from '../../../objects/stored-objects.ts';
 import type { ReadBackup } from '../../../read/read-backup.ts';
 import {
   changedKeys,
