@@ -18,6 +18,8 @@ export interface Setting {
   readonly source: string;
   /** The Secret that has this setting as the whole value of a key. */
   readonly secret?: string;
+  /** It comes from the downward API. */
+  readonly isOfPod?: true;
 }
 
 export interface MountedFile extends Setting {
@@ -108,7 +110,8 @@ function variableOf(variable: EnvVar, sources: SettingSources, earlier: ValueOf)
   if (!valueFrom) return { name, source, value: withVariables(String(value ?? ''), earlier) };
   const { secretKeyRef, configMapKeyRef, fieldRef } = valueFrom;
   const reference = secretKeyRef ?? configMapKeyRef;
-  if (!reference) return { name, source, value: fieldRef && sources.field?.(fieldRef.fieldPath) };
+  if (!reference)
+    return { name, source, value: fieldRef && sources.field?.(fieldRef.fieldPath), isOfPod: true };
   const kind = secretKeyRef ? 'Secret' : 'ConfigMap';
   const entry = sources.entries(kind, reference.name)?.find((key) => key.name === reference.key);
   const unknown = { value: undefined, source: `key ${reference.key} of ${kind} ${reference.name}` };

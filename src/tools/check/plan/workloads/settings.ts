@@ -47,7 +47,7 @@ export function settingsOf(
     const { files } = read;
     // The downward API has neither a login nor a port.
     const variables = read.variables.filter(
-      ({ value, source }) => value !== undefined || !source.startsWith('variable '),
+      ({ value, isOfPod }) => value !== undefined || !isOfPod,
     );
     const valueOf = (name: string) => variables.find((setting) => setting.name === name)?.value;
     const fromFiles = variables.flatMap(({ name, value }) => {
