@@ -11,7 +11,7 @@ import { exitCodeOf } from '../tools/audit/report/report.ts';
 import { viewOf, type AuditView } from '../tools/audit/report/view.ts';
 import { stepWriter } from '../tools/explain/write-step.ts';
 import { stepLines } from '../tools/lint/report/text.ts';
-import { errorText } from './command-line.ts';
+import { errorText } from './error-text.ts';
 import { fittedTable } from './fitted-table.ts';
 import { applyOptionsFile, type OptionsFile } from './options-file.ts';
 import { untilInterrupted, warn } from './until-interrupted.ts';

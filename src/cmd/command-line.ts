@@ -1,16 +1,11 @@
 // Runs the command that the user has typed, and says what went wrong.
 import { Command } from 'commander';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
-import { OrdinalError, errorMessage } from '../core/base/errors.ts';
-import { terminalLine } from '../core/base/terminal-text.ts';
 import { VERSION } from '../core/base/version.ts';
 import { withLocalInvocation } from '../core/shell/command-writer.ts';
-import { tellDashboard } from '../core/shell/dashboard-channel.ts';
 import { messageText } from '../core/shell/terminal-message.ts';
-import { chosenWriter, rememberChosenCluster } from './chosen-cluster.ts';
+import { rememberChosenCluster } from './chosen-cluster.ts';
 import { addExamples } from './examples-in-help.ts';
-import { policyNote } from './policy-note.ts';
-import { asBug, isBug, traceOf } from './unexpected-error.ts';
 
 /**
  * Runs the command line and exits the process. The `hidden` commands are internal ones that only
@@ -50,8 +45,7 @@ export async function runCommandLine(
     await assertKnown(program, words);
     await program.parseAsync(words, { from: 'user' });
   } catch (error) {
-    process.stderr.write(errorText(error));
-    tellDashboard({ failure: errorText(error, '').trim() });
+    (await import('./error-text.ts')).reportFailure(error);
     process.exit(1);
   }
 }
@@ -66,18 +60,6 @@ function withCommandFirst(words: readonly string[]): string[] {
   return at < end
     ? [...words.slice(at, end), ...words.slice(0, at), ...words.slice(end)]
     : [...words];
-}
-
-/** A message may quote a name from a manifest, which must not control the terminal. */
-const safe = (text: string) => text.split(/\r?\n/).map(terminalLine).join('\n');
-
-/** The message with its next step and its code, and a line break, for standard error. */
-export function errorText(error: unknown, prefix = 'ordinal: '): string {
-  if (isBug(error)) return errorText(asBug(error), prefix) + safe(traceOf(error));
-  const { action, code } = error instanceof OrdinalError ? error : ({} as Partial<OrdinalError>);
-  const cause = safe(prefix + chosenWriter().message(errorMessage(error)));
-  const remedy = action && safe(chosenWriter().remedy(action).replace(/\.$/, ''));
-  return messageText({ cause, remedy, code }) + policyNote(errorMessage(error));
 }
 
 /** Commander's own errors. It prints a suggestion in parentheses on a second line. */

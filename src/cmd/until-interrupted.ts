@@ -1,6 +1,5 @@
 // Ctrl-C, SIGTERM and SIGHUP let a command clean up. A second Ctrl-C or SIGTERM ends it at once.
 import { OrdinalError } from '../core/base/errors.ts';
-import { asNote } from '../core/base/pure/concern.ts';
 import { type Warn } from '../core/base/pure/warning.ts';
 import { tellDashboard } from '../core/shell/dashboard-channel.ts';
 import { printMessage } from '../core/shell/terminal-message.ts';
@@ -18,7 +17,8 @@ export function untilInterrupted(): AbortSignal {
 }
 
 /** Prints a warning, and lets the command continue. */
-export const warn: Warn = (message, remedy, concern = asNote('notice', message, { remedy })) => {
+export const warn: Warn = (message, remedy, given) => {
+  const concern = given ?? { rule: 'notice', severity: 'note', message, remedy };
   const write = chosenWriter();
   printMessage(`ordinal: ${write.message(message)}`, remedy && write.remedy(remedy));
   const written = {

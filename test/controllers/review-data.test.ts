@@ -11,7 +11,8 @@ import {
   statefulSets,
 } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
-import { concernText, isLoss } from '../../src/core/base/pure/concern.ts';
+import { isLoss } from '../../src/core/base/pure/concern.ts';
+import { concernText } from '../../src/core/base/pure/warning.ts';
 import { createClient } from '../../src/core/client/create-client.ts';
 import { scaleObject } from '../../src/core/client/scale-object.ts';
 import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';

@@ -12,7 +12,8 @@ import {
   statefulSets,
 } from '../../src/core/api/resources.ts';
 import { systemClock as clock } from '../../src/core/base/clock.ts';
-import { concernText, isLoss } from '../../src/core/base/pure/concern.ts';
+import { isLoss } from '../../src/core/base/pure/concern.ts';
+import { concernText } from '../../src/core/base/pure/warning.ts';
 import { restartPatch, withPatch } from '../../src/statefulset/rollout/plan/rollout-changes.ts';
 import { startControlPlane, type ControlPlane } from '../../src/testing.ts';
 import { reviewChange, reviewScaling } from '../../src/tools/apply/review-change.ts';

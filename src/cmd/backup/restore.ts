@@ -24,8 +24,8 @@ import {
 import { decideAndRestore } from '../../tools/backup/restore/restore.ts';
 import { refuseRemoteTarget } from '../../tools/backup/storage/mistaken-target.ts';
 import { announceChange } from '../chosen-cluster.ts';
-import { errorText } from '../command-line.ts';
 import { userConfirmation } from '../confirm.ts';
+import { errorText } from '../error-text.ts';
 import { tableText, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';

@@ -45,7 +45,7 @@ import { writeFindings } from '../../tools/lint/render/write-findings.ts';
 import type { LintReport } from '../../tools/lint/report/report.ts';
 import { lintText } from '../../tools/lint/report/text.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
-import { errorText } from '../command-line.ts';
+import { errorText } from '../error-text.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { chartSettingsFor, printEvidenceGaps } from './chart-advice.ts';

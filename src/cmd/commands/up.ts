@@ -27,7 +27,6 @@ import {
   wholeNumber,
   listOption,
 } from '../options.ts';
-import { warn } from '../until-interrupted.ts';
 import { printClusterReady } from '../up/announce.ts';
 
 type TypedOptions = UpOptions & ClusterLocationOptions & { config?: string; from?: string };
@@ -81,6 +80,7 @@ export function upCommand(): Command {
 async function seedFrom(file: string, asked: UpOptions): Promise<void> {
   if (asked.output !== 'json') printStartMessage(`unpacking the checkpoint ${file}`);
   const { loadCheckpoint } = await import('../../cluster/checkpoint/load.ts');
+  const { warn } = await import('../until-interrupted.ts');
   await loadCheckpoint(file, { ...asked, warn });
 }
 

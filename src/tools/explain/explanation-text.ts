@@ -1,7 +1,7 @@
 // Formats explanations for a terminal: one line for a healthy member, and a few for a waiting one.
 import { humanDuration } from '../../core/api/meta/duration.ts';
-import { markedText } from '../../core/base/pure/concern.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
+import { markedText } from '../../core/base/pure/warning.ts';
 import { type Line, linesText } from '../../core/base/wrap-text.ts';
 import { isConcern, type Note } from './plan/reason.ts';
 import type { Explanation, MemberReport, Reason, Step } from './written.ts';

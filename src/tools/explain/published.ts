@@ -1,5 +1,6 @@
 // Explanations and forecasts as programs get them, in JSON or from the library, with only texts.
-import { concernText, markedText, type Concern } from '../../core/base/pure/concern.ts';
+import { type Concern } from '../../core/base/pure/concern.ts';
+import { concernText, markedText } from '../../core/base/pure/warning.ts';
 import type * as forecasts from './forecast.ts';
 import { isConcern, type Note } from './plan/reason.ts';
 import type * as written from './written.ts';

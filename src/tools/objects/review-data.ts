@@ -6,7 +6,8 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/
 import { ignoring, isForbidden, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { persistentVolumes } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
-import { asLoss, concernText, type Concern } from '../../core/base/pure/concern.ts';
+import { asLoss, type Concern } from '../../core/base/pure/concern.ts';
+import { concernText } from '../../core/base/pure/warning.ts';
 import type { Client } from '../../core/client/client.ts';
 import { fateOfData, isRetained } from '../owners/plan/storage.ts';
 import type { ClaimFate, KnownClaims } from './plan/claim-fates.ts';

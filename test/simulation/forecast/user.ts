@@ -8,7 +8,8 @@ import {
 } from '../../../src/core/api/resource-definition.ts';
 import { persistentVolumeClaims, statefulSets } from '../../../src/core/api/resources.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
-import { concernText, isLoss, type Concern } from '../../../src/core/base/pure/concern.ts';
+import { isLoss, type Concern } from '../../../src/core/base/pure/concern.ts';
+import { concernText } from '../../../src/core/base/pure/warning.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import type { OpenCluster } from '../../../src/core/client/open-cluster.ts';
 import { scaleObject } from '../../../src/core/client/scale-object.ts';

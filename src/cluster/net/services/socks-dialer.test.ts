@@ -1,12 +1,9 @@
 import { once } from 'node:events';
 import { createServer, Socket, type AddressInfo } from 'node:net';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { hostAliasRecords } from '../dns/machine-names.ts';
 import { Zone } from '../dns/zone.ts';
-import { createSocksDialer } from './socks-dialer.ts';
-import { createSocksServer } from './socks-server.ts';
-
-vi.mock('./socks-server.ts');
+import { socksConnector } from './socks-dialer.ts';
 
 const HOST = '10.111.255.255';
 
@@ -18,15 +15,13 @@ async function reaches(name: string, isOwner: boolean): Promise<boolean> {
   const zone = new Zone('cluster.local');
   zone.replace('host', hostAliasRecords(HOST));
   const inCluster = Object.defineProperty(new Socket(), 'remoteAddress', { value: '10.244.0.5' });
-  createSocksDialer({
+  const dial = socksConnector({
     zone: () => zone,
     isInside: (address) => address.startsWith('10.'),
     services: { connect: async () => inCluster },
     hostAddress: HOST,
     isOfOwner: async () => isOwner,
-    onError: (error) => expect.unreachable(error.message),
-  }).listen(1080);
-  const dial = vi.mocked(createSocksServer).mock.lastCall![0].connect;
+  });
   return await dial(name, (server.address() as AddressInfo).port, new Socket()).then(
     (socket) => !!socket.destroy(),
     (error: NodeJS.ErrnoException) => (error.code === 'EACCES' ? false : Promise.reject(error)),

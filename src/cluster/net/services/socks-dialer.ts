@@ -23,8 +23,9 @@ export interface SocksDialer {
   listen(port: number): void;
 }
 
-export function createSocksDialer(options: SocksDialerOptions): SocksDialer {
-  const { zone, isInside, services, hostAddress, isOfOwner, onError } = options;
+/** Returns the function that connects a client to the host that it asks for. */
+export function socksConnector(options: Omit<SocksDialerOptions, 'onError'>) {
+  const { zone, isInside, services, hostAddress, isOfOwner } = options;
   const connect = async (host: string, port: number, client: Socket): Promise<Socket> => {
     const found = isDottedIpv4(host) ? [host] : findInZone(zone(), host);
     const other = await dial(found, port);
@@ -50,6 +51,11 @@ export function createSocksDialer(options: SocksDialerOptions): SocksDialer {
     }
     throw failure;
   };
+  return connect;
+}
+
+export function createSocksDialer({ onError, ...options }: SocksDialerOptions): SocksDialer {
+  const connect = socksConnector(options);
   let current: { readonly port: number; readonly server: Server } | undefined;
   return {
     listen(port) {

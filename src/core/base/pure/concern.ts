@@ -38,11 +38,3 @@ export const asLoss = withSeverity('loss');
 
 export const isLoss = ({ severity }: Concern) => severity === 'loss';
 export const needsConsent = (concern: Concern) => isLoss(concern) || concern.severity === 'doubt';
-
-/** The message and the remedy as one line. A capital begins a new sentence. */
-export const concernText = ({ message, remedy }: Pick<Concern, 'message' | 'remedy'>): string =>
-  remedy ? `${message}${/^[A-Z]/.test(remedy) ? '.' : ';'} ${remedy}` : message;
-
-/** The same for a list in which warnings stand among notes. */
-export const markedText = (concern: Concern) =>
-  `${concern.severity === 'note' ? '' : 'warning: '}${concernText(concern)}`;

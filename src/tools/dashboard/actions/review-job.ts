@@ -3,7 +3,8 @@
 import { parseOneObject } from '../../../core/api/meta/object-arguments.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { concernText, isLoss, type Concern } from '../../../core/base/pure/concern.ts';
+import { isLoss, type Concern } from '../../../core/base/pure/concern.ts';
+import { concernText } from '../../../core/base/pure/warning.ts';
 import { namesResource } from '../../../core/client/object-words.ts';
 import {
   restartPatch,

@@ -1,7 +1,7 @@
 // The backups of a location, from `ordinal backup list`, and the running backups and restores.
 import { commandOf } from '../../../core/base/pure/command.ts';
-import { markedText } from '../../../core/base/pure/concern.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
+import { markedText } from '../../../core/base/pure/warning.ts';
 import type { BackupRow } from '../action-protocol.ts';
 import type { ActionTools } from '../actions/action-tools.ts';
 import { locationArgument, subjectArguments } from '../actions/backup-job.ts';

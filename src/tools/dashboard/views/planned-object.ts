@@ -2,7 +2,8 @@
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json } from '../../../core/api/meta/object.ts';
-import { concernText, isLoss } from '../../../core/base/pure/concern.ts';
+import { isLoss } from '../../../core/base/pure/concern.ts';
+import { concernText } from '../../../core/base/pure/warning.ts';
 import { availabilityText } from '../../explain/explanation-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
 import type { Rollout } from '../../explain/plan/forecast/forecast-rollout.ts';

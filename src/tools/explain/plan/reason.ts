@@ -1,7 +1,8 @@
 // The data types of an explanation. `C` is the command type: structured during planning, and shell
 // text in the output.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { concernText, type Concern } from '../../../core/base/pure/concern.ts';
+import { type Concern } from '../../../core/base/pure/concern.ts';
+import { concernText } from '../../../core/base/pure/warning.ts';
 import type { Command } from './command.ts';
 
 /**

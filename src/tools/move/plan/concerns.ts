@@ -7,10 +7,10 @@ import {
   asDoubt,
   asLoss,
   asWarning,
-  concernText,
   needsConsent,
   type Concern,
 } from '../../../core/base/pure/concern.ts';
+import { concernText } from '../../../core/base/pure/warning.ts';
 import { copyConfigLines, differenceText } from './configs.ts';
 import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
 import { isOfSameRelease, releaseMoveCommand } from './release-parts.ts';

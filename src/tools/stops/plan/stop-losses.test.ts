@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { concernText, isLoss } from '../../../core/base/pure/concern.ts';
+import { isLoss } from '../../../core/base/pure/concern.ts';
+import { concernText } from '../../../core/base/pure/warning.ts';
 import { dataOutsidePvc } from '../../catalog/plan/data/data-outside.ts';
 import { serverOf, type ServerParts } from '../../catalog/plan/data/servers.fixture.ts';
 import { stopLossesOf } from './stop-losses.ts';

@@ -9,10 +9,10 @@ import {
   asDoubt,
   asNote,
   isLoss,
-  markedText,
   needsConsent,
   type Concern,
 } from '../../../../core/base/pure/concern.ts';
+import { markedText } from '../../../../core/base/pure/warning.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { refuseUnmountedClaims } from '../claims/unmounted-claims.ts';

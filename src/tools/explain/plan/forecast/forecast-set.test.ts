@@ -4,8 +4,8 @@ import type { Pod, StatefulSet, StatefulSetSpec } from '../../../../core/api/gen
 import { deepFreeze } from '../../../../core/api/meta/object.ts';
 import { withoutTemplate } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnyRollingUpdate } from '../../../../core/api/ordinal/any-set.ts';
-import { concernText } from '../../../../core/base/pure/concern.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
+import { concernText } from '../../../../core/base/pure/warning.ts';
 import { volumesWithClaims } from '../../../../statefulset/controller/plan/claims.ts';
 import { revisionData } from '../../../../statefulset/controller/plan/revisions.ts';
 import {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { StatefulSet } from '../../../../core/api/generated/types.ts';
-import { concernText } from '../../../../core/base/pure/concern.ts';
+import { concernText } from '../../../../core/base/pure/warning.ts';
 import { buildFacts } from '../facts.fixture.ts';
 import { build, CRASHED, podNamed } from '../objects.fixture.ts';
 import { notesOnSetService } from './explain-set-service.ts';

@@ -8,7 +8,7 @@ import {
   persistentVolumeClaims,
   pods,
 } from '../../../../core/api/resources.ts';
-import { concernText } from '../../../../core/base/pure/concern.ts';
+import { concernText } from '../../../../core/base/pure/warning.ts';
 import { claimTemplate } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../../../../statefulset/controller/set-kind.ts';

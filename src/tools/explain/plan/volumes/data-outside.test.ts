@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { concernText } from '../../../../core/base/pure/concern.ts';
+import { concernText } from '../../../../core/base/pure/warning.ts';
 import { dataOutsidePvc } from '../../../catalog/plan/data/data-outside.ts';
 import { serverOf } from '../../../catalog/plan/data/servers.fixture.ts';
 import type { ClusterFacts } from '../facts.ts';

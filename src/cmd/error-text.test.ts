@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { expect, it } from 'vitest';
 import { OrdinalError } from '../core/base/errors.ts';
-import { errorText } from './command-line.ts';
+import { errorText } from './error-text.ts';
 
 function textOf(fail: () => unknown): string {
   try {
@@ -16,7 +16,7 @@ it('an unexpected error says that it is a bug, how to report it, and where it ha
   for (const fail of [() => [...({} as string[])], () => assert.fail('no member')]) {
     const [first, second] = textOf(fail).split('\n');
     expect(first).toMatch(/^ordinal: this is a bug in Ordinal .*issue tracker.*\[ORD_BUG\]$/);
-    expect(second).toMatch(/^ +at .*unexpected-error\.test\.ts/);
+    expect(second).toMatch(/^ +at .*error-text\.test\.ts/);
   }
 });
 
