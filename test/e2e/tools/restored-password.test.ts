@@ -67,7 +67,8 @@ describeUnless(noPods ?? noPostgresql ?? noUsers, 'after a reinstallation', () =
 
   async function expectTableAfterRestart(output: string, table: string): Promise<void> {
     await answerTo('select 1').toContain('password authentication failed');
-    const [, restart = ''] = /restart: web-0\b.*?`ordinal (.*?)`/s.exec(output) ?? [];
+    const [, restart = ''] = /restart: web-0\b.*?`[^`]*?ordinal\S* (.*?)`/s.exec(output) ?? [];
+    expect(restart, output).not.toBe('');
     await ordinal(...restart.split(' '));
     await server.kubectl('rollout', 'status', 'sts/web');
     await answerTo('select relname from pg_stat_user_tables').toBe(table);
@@ -80,7 +81,7 @@ describeUnless(noPods ?? noPostgresql ?? noUsers, 'after a reinstallation', () =
     await install('second');
     const restored = await ordinal('restore', backups, 'sts/db', '--in-place', '--min-ready=1s');
     await expectTableAfterRestart(restored, 'first');
-    const [, undo = ''] = /^ +ordinal (restore .*)$/m.exec(restored) ?? [];
+    const [, undo = ''] = /^ +.*?ordinal\S* (restore .*)$/m.exec(restored) ?? [];
     await expectTableAfterRestart(await ordinal(...undo.split(' '), '--min-ready=1s'), 'second');
   }, 600_000);
 });
