@@ -40,6 +40,7 @@ import { refreshScenarios } from './refreshes.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
 import { rehearsalScenario } from './rehearsal.ts';
 import { replacedPoolScenarios } from './replaced-pool.ts';
+import { replicaSetScenario } from './replica-sets.ts';
 import { retainedCopiesScenario } from './retained-copies.ts';
 import { safeRestoreScenarios } from './safe-restores.ts';
 import { scaleDownDeletesScenarios } from './scale-down-deletes.ts';
@@ -89,6 +90,7 @@ const written: readonly Scenario[] = [
   ...databaseRecoveryScenarios,
   ...refreshScenarios,
   ...refreshDirectionScenarios,
+  replicaSetScenario,
   argoCdScenario,
   missingControllerScenario,
   controllerUpgradeScenario,

@@ -54,7 +54,7 @@ async function startDatabase(
 }
 
 /** Restores the last backup of `source` over `target`, in the cluster of `target`. */
-function refresh({ location }: Stage, source: TestSet, target: TestSet) {
+function refresh({ location }: Stage, source: TestSet, target: TestSet, ...flags: string[]) {
   const name = source.name === target.name ? [] : ['--new-name', target.name];
   const places = ['-n', source.namespace.name, '--new-namespace', target.namespace.name, ...name];
   return target.namespace.cluster.api.tryOrdinal([
@@ -63,6 +63,7 @@ function refresh({ location }: Stage, source: TestSet, target: TestSet) {
     source.word,
     ...places,
     '--in-place',
+    ...flags,
     ...TIMEOUT,
   ]);
 }
@@ -111,7 +112,8 @@ async function cutOffReplica(stage: Stage): Promise<void> {
   const production = await startDatabase(namespace, 'db', { row: 'first', replicas: 2 });
   const staging = await startDatabase(other, 'db', { row: 'staging', replicas: 2 });
   await namespace.ordinal('backup', location, production.word, ...TIMEOUT);
-  const { stderr } = await refresh(stage, production, staging);
+  expect((await refresh(stage, production, staging)).stderr).toContain('ORD_RESTORE_REACH');
+  const { stderr } = await refresh(stage, production, staging, '--may-reach-original');
   await sql(production, "insert into orders values ('second')");
   const hasSecond = async (set: TestSet) => (await rowsOf(set, 1)) === 'first second';
   await other.until("the copy's replica follows production", async () => await hasSecond(staging));

@@ -39,12 +39,18 @@ export interface Application {
   readonly runtime?: string | undefined;
   /** Its Redis has not written an append-only file. */
   readonly writesOnlyDump?: true | undefined;
+  /** Further files on its PVCs, by the name of the PVC and of the file. */
+  readonly files?: Readonly<Record<string, Readonly<Record<string, string>>>> | undefined;
+  /** The restore in place is of the set, although the backups are of the namespace. */
+  readonly restoresOnlySet?: true | undefined;
   /** The image that its server gets after the backups, before the restore in place. */
   readonly upgradedTo?: string | undefined;
   /** Its user may not create group snapshots. */
   readonly lacksGroupSnapshots?: true | undefined;
   /** The backups and restores are of the namespace, and not only of the set. */
   readonly isWholeNamespace?: true | undefined;
+  /** The objects that run in the namespace of the copy from the start. */
+  readonly inStaging?: readonly KubernetesObject[] | undefined;
   /** The objects that the other cluster has before the move. */
   readonly elsewhere?: readonly KubernetesObject[] | undefined;
   /** The objects as they are edited there before the move back. */
@@ -57,7 +63,7 @@ export interface Outcome {
   readonly warnings: readonly string[];
 }
 
-interface Run extends Pick<Application, 'isWholeNamespace'> {
+interface Run extends Pick<Application, 'isWholeNamespace' | 'restoresOnlySet'> {
   readonly stage: Stage;
   readonly sites: readonly [Site, Site];
   readonly manifests: readonly KubernetesObject[];
@@ -195,7 +201,10 @@ const COLUMNS = {
   verify: async (run) => {
     await verifyBackup(run.command.cluster, { ...subjectOf(run), withoutIsolation: true });
   },
-  'in-place': restoring({ inPlace: true }),
+  'in-place': (run) =>
+    restoring({ inPlace: true })(
+      run.restoresOnlySet ? { ...run, isWholeNamespace: undefined } : run,
+    ),
   'new-name': (run) => planning({ newName: 'copy' })({ ...run, isWholeNamespace: undefined }),
   isolated: planning({ newNamespace: 'rehearsal', isolated: true }),
   'new-namespace': restoring({ newNamespace: 'staging' }),
@@ -229,6 +238,12 @@ async function runServers(site: Site, { empty, writesOnlyDump }: Application): P
   }
 }
 
+async function writeFiles(site: Site, { files = {} }: Application): Promise<void> {
+  for (const [claim, texts] of Object.entries(files))
+    for (const [name, text] of Object.entries(texts))
+      writeFileSync(join(await site.directoryOf(namespace, claim), name), text);
+}
+
 /** Runs the columns one after another on one application. */
 export async function outcomesOf(
   application: Application,
@@ -245,6 +260,10 @@ export async function outcomesOf(
   const { violation } = await stage.play(async () => {
     if (application.runtime) await setRuntime(sites[0], application.runtime);
     for (const object of manifests) await sites[0].create(object);
+    if (application.inStaging)
+      await sites[0].create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'staging' } });
+    for (const object of application.inStaging ?? [])
+      await sites[0].create({ ...object, metadata: { ...object.metadata, namespace: 'staging' } });
     for (const object of application.elsewhere ?? []) await sites[1].create(placed(object));
     for (const column of columns) {
       const site = sites[column === 'move-back' ? 1 : 0];
@@ -257,6 +276,7 @@ export async function outcomesOf(
       }
       await stage.time.pass(2000);
       await runServers(site, application);
+      if (column === columns[0]) await writeFiles(site, application);
       const set = (await site.get(manifests.find(isSet)!)) as AnySet;
       await stage.command(column, { ...optionsOf(site), admit }, async (command) => {
         const call: Column = COLUMNS[column];

@@ -64,6 +64,13 @@ export const ROUTINE: readonly Expected[] = [
   },
 ];
 
+/** The files of a PostgreSQL standby. Its password must reach no message. */
+export const standbyOf = (host: string) => ({
+  PG_VERSION: '17',
+  'standby.signal': '',
+  'postgresql.auto.conf': `primary_conninfo = 'user=postgres password=hidden host=''${host}'''\n`,
+});
+
 const BACKUPS = ['snapshot', 'without-snapshots'] as const;
 
 const EMPTY: Expected = {
@@ -91,6 +98,11 @@ const OWN_ADDRESSES: Expected = {
   columns: ['isolated', 'new-namespace'],
   text: /^the DNS names in namespace default become/,
   reason: 'Its settings have a full name, which would lead the copy to the original.',
+};
+const REPLICAS_STAY: Expected = {
+  columns: ['move'],
+  text: /stay behind without their primary/,
+  reason: 'Only the set of the primary moves.',
 };
 const UNSAVED: Expected = {
   columns: ['snapshot'],
@@ -166,7 +178,34 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
       },
     ],
   },
+  'pg-read-cache': {
+    warnings: [
+      REPLICAS_STAY,
+      {
+        columns: ['lint', 'apply'],
+        text: /on an emptyDir/,
+        reason: 'Its replica clones the primary at each start, which no manifest proves.',
+      },
+    ],
+  },
+  'pg-read-set': {
+    isWholeNamespace: true,
+    // The primary was once cloned from another server, and was then promoted.
+    files: {
+      'data-db-0': { 'postgresql.auto.conf': standbyOf('old.default.svc')['postgresql.auto.conf'] },
+      'data-read-0': standbyOf('db'),
+    },
+    warnings: [
+      REPLICAS_STAY,
+      {
+        columns: ['in-place', 'isolated', 'new-namespace', 'refresh'],
+        text: /are from another moment than their primary/,
+        reason: 'Only the running replica shows whether its primary has the log that it needs.',
+      },
+    ],
+  },
   'pg-replica': {
+    files: { 'data-db-1': standbyOf('db-0.db') },
     warnings: [
       ADDRESS,
       {

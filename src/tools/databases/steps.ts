@@ -38,6 +38,8 @@ export interface DatabaseSteps {
     copying: Copying,
     facts: MembershipFacts,
   ) => string | undefined;
+  /** The hosts from which the members of a copy would replicate. Undefined for other programs. */
+  readonly primaryHostsOf?: (copy: CopiedReplica) => Promise<string[] | undefined>;
   /** Before a copy gets the original's data again. It throws OrdinalError to refuse that. */
   readonly beforeRefresh?: (
     client: Client,
@@ -76,6 +78,14 @@ export interface RestoredWorkload {
   readonly readText: (claim: string, path: string) => Promise<string>;
   /** The restore undoes or continues another one. `pods` are those of the namespace. */
   readonly isUndoOrResumed: (pods: readonly Pod[]) => boolean;
+}
+
+/** A set of a copy, and the files that the backup has for its PVCs. */
+export interface CopiedReplica extends Pick<RestoredWorkload, 'claims' | 'readText'> {
+  readonly set: AnySet;
+  /** The settings with which it will run. */
+  readonly settings: string;
+  readonly listFiles: (claim: string, isWanted: (path: string) => boolean) => Promise<string[]>;
 }
 
 export interface RefreshedSet {

@@ -34,6 +34,7 @@ import { objectsNeededForUndo } from './plan/sets/undo-step.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
 import { readClusterFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
+import { readReplicaLogs } from './read-logs.ts';
 import { readNeededObjects } from './read-needed-objects.ts';
 
 export interface FactsRequest {
@@ -103,6 +104,9 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
     needed: readNeededObjects(client, neededByAsked(question, { ...base.facts, ...lists, sets })),
     fills,
     dataOutside: readDatabases(question, name === undefined ? base.facts.pods : asked),
+    replicaLogs: WITH_DATABASES.includes(kind)
+      ? readReplicaLogs(client, { sets, pods: name === undefined ? base.facts.pods : asked })
+      : undefined,
     roles: ordinal.some(isDividedSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
     releasedVolumes: readReleased(question, base.facts),

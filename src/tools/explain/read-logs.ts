@@ -2,11 +2,13 @@
 // that do not become ready.
 import type { ContainerStatus, Pod } from '../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { memoizedPair } from '../../core/base/pure/memoize.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import { redact, redactLabelledSecrets, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
 import { latestSignOf } from '../catalog/plan/log-signs.ts';
+import { possibleReplicasOf } from './plan/databases/stranded-replicas.ts';
 import { logKey } from './plan/facts.ts';
 import { CRASH_LOOP_THRESHOLDS } from './plan/pods/explain-crash.ts';
 import { withoutGoStackTraces } from './plan/pods/go-stack-trace.ts';
@@ -56,6 +58,19 @@ export async function readCrashLogs(
   return new Map(
     crashes.map(({ pod, container }, index) => [logKey(pod, container), texts[index] ?? '']),
   );
+}
+
+/** Returns the logs of the running servers among `pods` that may be replicas, by `logKey`. */
+export async function readReplicaLogs(
+  client: Client,
+  facts: { readonly sets: readonly AnySet[]; readonly pods: readonly Pod[] },
+): Promise<ReadonlyMap<string, string>> {
+  const servers = facts.sets.flatMap((set) => possibleReplicasOf(set, facts)).slice(0, LOGS_MAX);
+  const reads = servers.map(async ({ pod, container }) => {
+    const text = await readLog(client, { pod, container, previous: false }, TRACE_LINES);
+    return [logKey(pod, container), text] as const;
+  });
+  return new Map(await Promise.all(reads));
 }
 
 const crashesAmong = memoizedPair((pods: readonly Pod[], withUnready: boolean) =>

@@ -15,6 +15,7 @@ import {
 import { readFacts } from '../../../src/tools/backup/restore/read-facts.ts';
 import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
 import { stepsFor } from '../../../src/tools/databases/databases.ts';
+import { manifestsOf } from '../../sound/sound-sets.ts';
 import { at } from '../../support/source-files.ts';
 import { Place } from './place.ts';
 import {
@@ -182,6 +183,17 @@ const ROWS: readonly Row[] = [
     production: withTwoMembers(running('postgres:17', '/var/lib/postgresql/data')),
     options: COPY,
     outcome: reportOf('may connect to the primary of the original'),
+  },
+  {
+    title: 'a primary is not restored without the set of its replicas',
+    production: running('postgres:17', '/var/lib/postgresql/data'),
+    async afterBackup({ site }) {
+      const [service, , , replicas] = manifestsOf('pg-read-set');
+      await site.create({ ...service, ...addressOf('Service', 'db') });
+      await site.create({ ...replicas, ...addressOf('StatefulSet', 'read', 'apps/v1') });
+    },
+    options: IN_PLACE,
+    outcome: refusalWith('would keep their newer data'),
   },
   {
     title: 'an autoscaler of the set is reported',

@@ -1,11 +1,49 @@
 // Unsound applications that a copy or a restore would harm.
-import { edited, PASSES, sentinelSet, type Twin } from './twin.ts';
+import { isSet } from '../../../src/core/api/ordinal/any-set.ts';
+import { manifestsOf, standbyOf } from '../sound-sets.ts';
+import { edited, PASSES, sentinelSet, shell, type Twin } from './twin.ts';
 
 const galeraOf = (peers: string, replicas = 2) =>
   edited('mariadb-galera-off', {
     replicas,
     server: { args: [`--wsrep-cluster-address=gcomm://${peers}`] },
   });
+
+const STORED_SENTINEL = [
+  ...manifestsOf('redis-fixed-primary'),
+  ...edited('sentinel-own-pod', {
+    server: shell(
+      'echo "sentinel monitor main db-0.db 6379 1" >>/data/s.conf; redis-sentinel /data/s.conf',
+    ),
+  })
+    .filter(isSet)
+    .map((set) => {
+      const labels = { app: 'watch' };
+      const containers = set.spec!.template.spec!.containers.slice(0, 1);
+      const template = { metadata: { labels }, spec: { containers } };
+      const spec = {
+        ...set.spec,
+        serviceName: 'watch',
+        selector: { matchLabels: labels },
+        template,
+      };
+      return { ...set, metadata: { name: 'watch' }, spec };
+    }),
+];
+
+const standbyTwin = (host: string): Twin => ({
+  manifests: manifestsOf('pg-read-set'),
+  inStaging: manifestsOf('pg-read-set'),
+  isWholeNamespace: true,
+  files: { 'data-read-0': standbyOf(host) },
+  refusals: {
+    snapshot: PASSES,
+    verify: /has the original's address \S+ in its primary_conninfo/,
+    isolated: PASSES,
+    'new-namespace': /would replicate from the original/,
+    refresh: /would replicate from the original/,
+  },
+});
 
 export const RESTORE_TWINS: Readonly<Record<string, Twin>> = {
   'a replica set of MongoDB': {
@@ -40,6 +78,21 @@ export const RESTORE_TWINS: Readonly<Record<string, Twin>> = {
       isolated: PASSES,
       'new-namespace': /Sentinel in .* watches/,
     },
+  },
+  'a single Sentinel whose file is on a PVC': {
+    manifests: STORED_SENTINEL,
+    inStaging: STORED_SENTINEL,
+    isWholeNamespace: true,
+    refusals: { snapshot: PASSES, refresh: /keeps its configuration on a PVC/ },
+  },
+  "a standby that has its primary's namespace": standbyTwin('db.default.svc.cluster.local'),
+  "a standby that has its primary's pod IP": standbyTwin('10.244.0.7'),
+  'a primary that is restored without its replicas': {
+    manifests: manifestsOf('pg-read-set'),
+    isWholeNamespace: true,
+    restoresOnlySet: true,
+    files: { 'data-read-0': standbyOf('db') },
+    refusals: { snapshot: PASSES, 'in-place': /would keep their newer data, and never follow/ },
   },
   'a Galera cluster whose peers have the namespace': {
     manifests: galeraOf('db-0.db.default.svc,db-1.db.default.svc'),

@@ -28,6 +28,8 @@ import { isExcluded } from '../plan/excluded-claims.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
 import { isFullTarget } from '../storage/full-target.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
+import { latePrimaries } from './late-primaries.ts';
+import { primariesLast, replicaClaimsIn, replicatesFrom } from './plan/primaries-last.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './snapshots/backup-snapshots.ts';
 import { snapshotClasses } from './snapshots/snapshot-classes.ts';
 import { snapshotError, SnapshotFailed, type OnFailure } from './snapshots/snapshots.ts';
@@ -99,20 +101,16 @@ export async function backUpClaims(
   }
   // Starts the idle work now, so that it does not lengthen the time for which a member is stopped.
   if (withoutSnapshots) output.idleWork?.start();
-  const copy = async (claims: readonly PersistentVolumeClaim[]) => {
-    await backUpNamespace(cluster, { ...wanted, claims, onFailure, onCutShort }, work).catch(
-      async (error: unknown) => {
-        onFailure(claims, error);
-        await discardVolumes(output, claims);
-      },
-    );
-  };
-  for (const claims of byNamespace(readable)) await copy(claims);
-  for (const claims of byNamespace(readable)) {
-    const again = claimsOfSameApplications(
-      [...retryable],
-      claimUsers(claims, { objects, pods: [] }),
-    );
+  const replicas = replicaClaimsIn(objects);
+  const backup = { ...wanted, replicas, onFailure, onCutShort };
+  const namespaces = primariesLast(byNamespace(readable), (claims) => claims, replicas);
+  for (const claims of namespaces) await copyClaims(cluster, { ...backup, claims }, work);
+  for (const claims of namespaces) {
+    const users = claimUsers(claims, { objects, pods: [] });
+    const failed = claimsOfSameApplications([...retryable], users);
+    // A replica must not be newer than its primary, whose copy is not given up for it.
+    const copied = readable.filter((one) => !missing.has(keyOf(one)) && !failed.includes(one));
+    const again = failed.filter((claim) => !replicatesFrom([claim], copied, replicas));
     if (again.length === 0) continue;
     for (const key of again.map(keyOf)) {
       if (missing.has(key)) work.warn(`trying PVC ${key} again: ${missing.get(key)?.reason}`);
@@ -120,10 +118,30 @@ export async function backUpClaims(
     }
     await Promise.all(output.cleanups ?? []);
     await discardVolumes(output, again);
-    await copy(again);
+    await copyClaims(cluster, { ...backup, claims: again }, work);
   }
   await dropUnconfirmed(cluster, { claims: readable, output, onFailure });
   return missing;
+}
+
+/** Copies some PVCs of one namespace. */
+async function copyClaims(
+  cluster: OpenCluster,
+  backup: NamespaceBackup & DowntimeOptions,
+  work: OperationContext,
+): Promise<void> {
+  const { claims, output, onFailure } = backup;
+  try {
+    const late = await latePrimaries(cluster, backup);
+    if (late.length === 0) return await backUpNamespace(cluster, backup, work);
+    const early = claims.filter((claim) => !late.includes(claim));
+    await copyClaims(cluster, { ...backup, claims: early }, work);
+    await Promise.all(output.cleanups ?? []);
+    await copyClaims(cluster, { ...backup, claims: late }, work);
+  } catch (error) {
+    onFailure(claims, error);
+    await discardVolumes(output, claims);
+  }
 }
 
 /**

@@ -212,7 +212,7 @@ async function examine(
   const parts = verificationScopeOf(selected, original, options.runIn);
   const sets = copiedSetsOf(parts.wanted, backup.objects);
   if (options.withoutIsolation)
-    await refuseJoiningCopy(cluster.client, { sets, backup }, work.warn);
+    await refuseJoiningCopy(cluster.client, { sets, backup, wanted: parts.wanted }, work);
   report.notExamined =
     parts.notStarted.length > 0 ? [`not started: ${parts.notStarted.join(', ')}`] : [];
   for (const { object, volume } of parts.unused) {

@@ -25,6 +25,8 @@ export interface PeerFacts {
   readonly holdsOwnName?: true;
   /** The setting in which the data of a replica keeps the address of its primary. */
   readonly primarySetting?: string;
+  /** Set if a replica replays its primary's log, and cannot repair itself if that does not fit. */
+  readonly strandedReplica?: StrandedSigns;
   /** Matches the settings under which the data has the peers' names with variables expanded. */
   readonly expandsNames?: RegExp;
   /** Matches the settings of a replica, if they have no variable such as `PRIMARY_HOST`. */
@@ -39,6 +41,15 @@ export interface PeerFacts {
   readonly opensUnnamed?: readonly RegExp[];
   /** The server looks for its data in a directory that is named after its Erlang node. */
   readonly node?: NodeNaming;
+}
+
+/** The lines in the log of a replica that cannot follow its primary. */
+export interface StrandedSigns {
+  readonly sign: RegExp;
+  /** A sound replica logs these too when it starts, but does not keep repeating them. */
+  readonly repeatedSign?: RegExp;
+  /** A line after which the earlier ones do not count. */
+  readonly endedBy: RegExp;
 }
 
 export interface NodeNaming {

@@ -6,10 +6,12 @@ import {
   synchronousMembersIn,
   WITHOUT_DATABASE,
 } from './patroni-records.ts';
+import { primaryHostsOf } from './primary-hosts.ts';
 import { recoveryWaitsOf } from './recovery-wait.ts';
 
 export const POSTGRESQL_STEPS: DatabaseSteps = {
   beforeRefresh: checkPatroni,
+  primaryHostsOf,
   recoveryWaits: recoveryWaitsOf,
   records: {
     patchInCopy: (record) => (isConfigurationRecord(record) ? WITHOUT_DATABASE : undefined),

@@ -80,6 +80,8 @@ export interface ClusterFacts {
   readonly dataOutside?: readonly PodWithDataOutside[] | undefined;
   /** The log tails of crashed containers, and of members that are not ready, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
+  /** The same for the running servers that may be replicas. */
+  readonly replicaLogs?: ReadonlyMap<string, string> | undefined;
 }
 
 export interface NeededObject {

@@ -136,6 +136,29 @@ export const replicaSetsOf = (
     .filter(({ workload, follows }) => follows.includes(set) && ordinalsOf(workload).length > 0)
     .map(({ workload }) => workload);
 
+/** Whether its settings name a primary, which may be one of its own members. */
+export const hasReplicaSettings = (set: AnySet, objects: readonly KubernetesObject[]) =>
+  profileOf(set, objects).isReplica;
+
+/** Each of the sets that has replicas among them, with those and with the replicas of those. */
+export function replicationAmong(
+  sets: readonly AnySet[],
+  objects: readonly KubernetesObject[],
+): Map<AnySet, AnySet[]> {
+  const profiles = sets.length > 1 ? sets.map((set) => profileOf(set, objects)) : [];
+  const replicas = profiles.filter(({ isReplica }) => isReplica);
+  const replication = new Map<AnySet, AnySet[]>();
+  for (const primary of profiles.filter(({ voterRole }) => !voterRole)) {
+    const parts = new Set([primary]);
+    for (const part of parts)
+      for (const other of replicas)
+        if (!parts.has(other) && joins(other, part, objects)) parts.add(other);
+    const [, ...followers] = [...parts].map(({ workload }) => workload);
+    if (followers.length > 0) replication.set(primary.workload, followers);
+  }
+  return replication;
+}
+
 /** A Sentinel discovers the replicas of its primary, so it also watches sets that it omits. */
 export function watcherOfPrimary(
   set: AnySet,

@@ -19,6 +19,7 @@ import { claimUsers, type ClaimUser } from '../../objects/claim-users.ts';
 import type { ExaminedDatabases } from '../databases/examine-databases.ts';
 import { withHooks } from '../hooks/backup-hooks.ts';
 import { hookOf, type BackupHooks } from '../hooks/plan-hooks.ts';
+import { primariesLast, type ReplicaClaims } from '../plan/primaries-last.ts';
 import type { Outages } from '../stopped/member-down.ts';
 import { checkExclusions } from '../writing/excluded-data.ts';
 import type { BackupOutput } from '../writing/part-writer.ts';
@@ -54,6 +55,7 @@ export interface NamespaceBackup {
   readonly claims: readonly PersistentVolumeClaim[];
   /** All objects of the backup. */
   readonly objects: readonly KubernetesObject[];
+  readonly replicas: ReplicaClaims;
   readonly output: BackupOutput;
   readonly onFailure: OnFailure;
   /** Gets the PVCs that are not copied, because another member has not returned. */
@@ -96,7 +98,7 @@ export async function backUpFromSnapshots(
   const users = claimUsers(claims, { objects, pods });
   const [first] = users.map((user) => snapshotReaderRequest(cluster, user, output.volumes.helper));
   if (!first) return undefined;
-  const plan = await planSnapshots(client, claimGroups(claims, objects));
+  const plan = await planSnapshots(client, groupsInOrder(backup));
   await databases.saveKeys(users);
   const omitsUnchangedSince = mayOmit ? await omissionCutoff(claims, output.earlier) : undefined;
   const template = await planHelper(client, first, work);
@@ -155,6 +157,9 @@ export async function backUpFromSnapshots(
   return { done: cleanUp() };
 }
 
+const groupsInOrder = ({ claims, objects, replicas }: NamespaceBackup) =>
+  primariesLast(claimGroups(claims, objects), (group) => group.claims, replicas);
+
 interface SnapshotTaking extends SnapshotBackup {
   readonly pods: readonly Pod[];
   /** A quota may allow no other helper pod beside this one. */
@@ -164,7 +169,7 @@ interface SnapshotTaking extends SnapshotBackup {
 
 /** Runs the hooks around the snapshots. `gaps` has what the snapshot of a PVC is known to lack. */
 async function takeFlushed(cluster: OpenCluster, taking: SnapshotTaking, work: OperationContext) {
-  const { claims, direct, hooks, databases, output, trial, request } = taking;
+  const { claims, direct, hooks, databases, output, trial, request, replicas } = taking;
   const flusher = new VolumeFlusher(cluster, work);
   const prepare = (volumes: PodVolumes) => {
     const hook = hookOf(volumes.pod, 'before', hooks);
@@ -178,7 +183,7 @@ async function takeFlushed(cluster: OpenCluster, taking: SnapshotTaking, work: O
     snapshots = await withHooks(cluster, { claims, hooks, work }, async (onCut) => {
       await flusher.flush();
       void flusher.removeHelpers();
-      return await takeSnapshots(cluster.client, { ...request, onCut }, work);
+      return await takeSnapshots(cluster.client, { ...request, replicas, onCut }, work);
     });
   } finally {
     await flusher.removeHelpers();

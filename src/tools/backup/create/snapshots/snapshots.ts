@@ -1,5 +1,5 @@
 // Takes snapshots of PVCs. All are requested before any is waited for: on a cloud a snapshot is cut
-// at once, but becomes ready only after its upload.
+// at once, but becomes ready only after its upload. Only a primary waits, for its replicas' cut.
 import type {
   LabelSelector,
   ObjectMeta,
@@ -44,6 +44,7 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
+import { replicatesFrom, type ReplicaClaims } from '../plan/primaries-last.ts';
 import { setContentPolicyDelete } from './retained-copies.ts';
 import { claimProvisionerOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
 
@@ -109,6 +110,8 @@ export type OnFailure = (claims: readonly PersistentVolumeClaim[], error: unknow
 
 export interface SnapshotRequest {
   readonly plan: SnapshotPlan;
+  /** The plan must have the groups of replicas before those of their primaries. */
+  readonly replicas?: ReplicaClaims;
   readonly owner: OwnerReference;
   /** See `OMIT_UNCHANGED_SINCE`. */
   readonly omitsUnchangedSince: number | undefined;
@@ -129,7 +132,7 @@ export async function takeSnapshots(
   request: SnapshotRequest,
   work: OperationContext,
 ): Promise<ClaimSnapshot[]> {
-  const { plan, onFailure, onCut } = request;
+  const { onFailure, onCut } = request;
   const created: AnySnapshot[] = [];
   const { takeOne, takeGroup } = snapshotCreator(client, { ...request, created });
   const inTurn = async <T>(all: Requested[], step: (one: Requested) => Promise<T | T[]>) => {
@@ -164,8 +167,10 @@ export async function takeSnapshots(
     return { claim: one.claims[0]!, snapshot, moment: one.moment };
   };
   try {
-    const requests = plan.groups.map((group) => takeGroup(group).catch(failing(group.claims)));
-    let taken = (await Promise.all(requests)).flat();
+    let taken = await requestAll(request, {
+      take: (group) => takeGroup(group).catch(failing(group.claims)),
+      untilCut: (some) => inTurn(some, untilCut),
+    });
     request.onRequested?.();
     if (onCut) {
       taken = await inTurn(taken, untilCut);
@@ -175,6 +180,33 @@ export async function takeSnapshots(
   } finally {
     await Promise.all(created.map((snapshot) => setContentPolicyDelete(client, snapshot)));
   }
+}
+
+/** Both steps leave out what has failed, so a replica's failure does not cost the primary. */
+async function requestAll(
+  { plan, replicas = new Map() }: SnapshotRequest,
+  steps: {
+    take: (group: SnapshotPlan['groups'][number]) => Promise<Requested[]>;
+    untilCut: (some: Requested[]) => Promise<Requested[]>;
+  },
+): Promise<Requested[]> {
+  const follows = (one: Pick<ClaimGroup, 'claims'>, other: ClaimGroup) =>
+    replicatesFrom(one.claims, other.claims, replicas);
+  let taken: Requested[] = [];
+  for (let rest = plan.groups; rest.length > 0;) {
+    const waiting = rest.filter(
+      (group, index) =>
+        group.claims.some((claim) => replicas.has(claim)) &&
+        rest.slice(0, index).some((earlier) => follows(earlier, group)),
+    );
+    const due = rest.filter((group) => !waiting.includes(group));
+    const requested = (await Promise.all(due.map(steps.take))).flat();
+    const awaited = requested.filter((one) => waiting.some((group) => follows(one, group)));
+    const others = requested.filter((one) => !awaited.includes(one));
+    taken = [...taken, ...others, ...(await steps.untilCut(awaited))];
+    rest = waiting;
+  }
+  return taken;
 }
 
 type AnySnapshot = VolumeSnapshot | VolumeGroupSnapshot;

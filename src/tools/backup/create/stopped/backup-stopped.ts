@@ -5,6 +5,7 @@ import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { primariesLast } from '../plan/primaries-last.ts';
 import type { NamespaceBackup } from '../snapshots/backup-snapshots.ts';
 import { discardVolumes } from '../writing/write-volumes.ts';
 import { refuseUnstoppable, copyMember, copyOtherWorkload } from './copy-or-stop.ts';
@@ -53,7 +54,7 @@ export async function backUpWithoutSnapshots(
       await discardVolumes(output, own);
     });
   // After a failure with one member, no other member of that application is stopped.
-  for (const application of stoppable)
+  for (const application of primariesLast(stoppable, claimsOf, backup.replicas))
     await orFail(claimsOf(application), copyApplication(cluster, { application, backup }, work));
   const rest = users.filter(({ set }) => !set).flatMap((user) => user.claims);
   for (const user of await currentUsers(cluster, backup, rest))

@@ -31,8 +31,8 @@ import { claimWorkloads } from '../../objects/claim-workloads.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
+import { findStoredFile } from '../../read/stored-files.ts';
 import { restoredMembers, type RestoredMember, type RestoredVolume } from './restored-members.ts';
-import { findStoredFile } from './stored-files.ts';
 
 /** Directories alone do not compress to this size, so a larger archive need not be read. */
 const EMPTY_ARCHIVE_BYTES_MAX = 2 ** 20;

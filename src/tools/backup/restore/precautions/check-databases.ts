@@ -3,7 +3,7 @@ import type { Concern } from '../../../../core/base/pure/concern.ts';
 import { stepsFor } from '../../../databases/databases.ts';
 import type { RestoredWorkload } from '../../../databases/steps.ts';
 import { findUnfinishedRestores } from '../../plan/unfinished-restore.ts';
-import { findStoredFile, readStoredText } from '../in-place/stored-files.ts';
+import { findStoredFile, readStoredText } from '../../read/stored-files.ts';
 import type { CheckedRestore } from './precaution.ts';
 
 export async function restoredDatabases(restore: CheckedRestore): Promise<Concern[]> {

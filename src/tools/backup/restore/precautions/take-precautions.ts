@@ -34,6 +34,7 @@ import {
   sharedRecords,
 } from './check-new-objects.ts';
 import { refreshUnderOtherName } from './check-other-name.ts';
+import { replicasInOtherSets } from './check-other-sets.ts';
 import { copiedDatabases, reachOfRefreshedCopy } from './check-refresh.ts';
 import { replicasOfOriginal } from './check-replicas.ts';
 import { serviceIps } from './check-service-ips.ts';
@@ -67,6 +68,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   fewerMembers,
   otherImages,
   restoredDatabases,
+  replicasInOtherSets,
   lostDataSources,
   newerReleasedVolumes,
   databasesOutsideClaims,

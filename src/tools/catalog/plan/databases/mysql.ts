@@ -122,6 +122,10 @@ export const MYSQL = {
   peers: {
     stored: false,
     primarySetting: 'SOURCE_HOST or MASTER_HOST',
+    strandedReplica: {
+      sign: /Got fatal error 1236 from (master|source)/,
+      endedBy: /connected to (master|source)/,
+    },
     opensUnnamed: [/\.cnf$/],
     ties: [
       { sign: /group[-_]replication/i, clause: 'they form a replication group' },

@@ -225,6 +225,14 @@ export const POSTGRESQL: Database = {
   peers: {
     stored: false,
     primarySetting: 'primary_conninfo',
+    strandedReplica: {
+      // A primary logs the same errors, but without the words before them.
+      sign: /could not (receive data from WAL stream|start WAL streaming): ERROR: +requested (WAL segment|starting point)|system identifier differs between the primary and standby/,
+      repeatedSign:
+        /invalid record length at .*, got [1-9]|record with incorrect prev-link|invalid resource manager ID|incorrect resource manager data checksum|record length \d+ at \S+ too long|invalid contrecord length|there is no contrecord flag/,
+      endedBy:
+        /started streaming WAL|restored log file|ready to accept connections|could not connect to the primary/,
+    },
     expandsNames: /repmgr/i,
     opensUnnamed: [/\.conf$/],
     replicaSetting: /\b(pg_basebackup|primary_conninfo)\b/i,

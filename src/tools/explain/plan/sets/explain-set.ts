@@ -24,6 +24,7 @@ import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
+import { explainStrandedReplicas } from '../databases/stranded-replicas.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withHelmRemedies } from '../helm-remedies.ts';
 import { explainDividedSet } from '../kinds/explain-divided.ts';
@@ -83,6 +84,7 @@ function withDangers(set: AnySet, facts: ClusterFacts, explained: ExplainedSet):
     explainLeader(set, facts) ?? [],
     explainRival(set, facts) ?? [],
     explainNextStart(set, facts),
+    explainStrandedReplicas(set, facts),
   ].flat();
   if (reasons.length === 0) return explained;
   const severity = explained.severity === 'down' ? 'down' : 'degraded';

@@ -1,8 +1,8 @@
 // Looks at single files in the volumes of a backup. It reads no further than it has to.
-import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import type { StoredVolumeFiles } from '../../format/backup-format.ts';
-import type { Visitor } from '../../format/visit-archive.ts';
-import type { ReadBackup } from '../../read/read-backup.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
+import type { StoredVolumeFiles } from '../format/backup-format.ts';
+import type { Visitor } from '../format/visit-archive.ts';
+import type { ReadBackup } from './read-backup.ts';
 
 interface StoredVolume {
   readonly backup: ReadBackup;
@@ -10,8 +10,9 @@ interface StoredVolume {
 }
 
 const root = 'volume';
-/** A backup is untrusted input, and the files that are read have a few lines. */
-const TEXT_LENGTH_MAX = 4096;
+/** A backup is untrusted input, and the longest file that is read has about 32 KiB. */
+const TEXT_LENGTH_MAX = 256 * 1024;
+const PATHS_MAX = 1000;
 
 /** Returns the path of the first file that is wanted, which is relative to the volume. */
 export async function findStoredFile(
@@ -37,6 +38,17 @@ export async function findStoredFile(
     if (found === undefined) throw error;
   }
   return found;
+}
+
+/** Returns the paths of the files that are wanted. It passes through the whole volume. */
+export async function listStoredFiles(
+  stored: StoredVolume,
+  isWanted: (path: string) => boolean,
+  work: OperationContext,
+): Promise<string[]> {
+  const paths: string[] = [];
+  await findStoredFile(stored, (path) => isWanted(path) && paths.push(path) >= PATHS_MAX, work);
+  return paths;
 }
 
 /** Returns the start of the file. */
