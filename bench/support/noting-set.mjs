@@ -16,13 +16,19 @@ while :; do
   sleep 0.1
 done`;
 
-export async function createNotingSet(client, name, { notes, replicas = 1, annotations, ...data }) {
+/** It still needs a volume `data`. */
+export function notingPod(name, { notes, ...data }) {
   const { spec } = podOf(name, []);
   Object.assign(spec, { restartPolicy: 'Always', terminationGracePeriodSeconds: 30 });
   const [main] = spec.containers;
   main.command = ['sh', '-c', member(data)];
   main.volumeMounts = ['data', 'notes'].map((one) => ({ name: one, mountPath: `/${one}` }));
   spec.volumes = [{ name: 'notes', hostPath: { path: notes } }];
+  return { spec };
+}
+
+export async function createNotingSet(client, name, { replicas = 1, annotations, ...data }) {
+  const { spec } = notingPod(name, data);
   const set = setOf(name, spec, { storage: `${2 * data.mib}Mi` });
   // In order, a larger set would take longer to start than two small ones.
   Object.assign(set.spec, { replicas, podManagementPolicy: 'Parallel' });

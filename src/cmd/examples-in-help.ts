@@ -101,7 +101,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal reassign pvc/data --to data-db-0',
     'ordinal reassign pv/pvc-4f1c --to data-db-0',
   ],
-  move: ['ordinal move sts/web --to other --dry-run', 'ordinal move sts/web --to other'],
+  move: [
+    'ordinal move release/shop --to other --at-once --dry-run',
+    'ordinal move release/shop --to other --at-once',
+    'ordinal move sts/web --to other',
+  ],
   link: ['ordinal link other --namespaces shop', 'ordinal link other --remove'],
   install: [`ordinal install --image registry.example.com/ordinal:${VERSION} | kubectl apply -f -`],
   uninstall: ['ordinal uninstall --context staging'],

@@ -49,7 +49,7 @@ export const NOTES: Readonly<Record<string, string>> = {
     `the browser. ${see('the guide', 'ui.md')}`,
   backup: 'It exits with 3 if the backup was stored but is partial. ' + see('Back up', 'backup.md'),
   restore: `It exits with 1 if any object was not restored. ${see('Restore', 'restore.md')}`,
-  move: `\`--context\` and \`-n\` select the source. ${see('Moving a set', 'move.md')}`,
+  move: `\`--context\` and \`-n\` select the source. ${see('Moving an application', 'move.md')}`,
   link: `\`--remove\` also works if the other cluster is unreachable. ${see('Links', 'link.md')}`,
   envtest: see('Testing with envtest', 'testing.md#in-go-with-envtest'),
   install: see('Running in production', 'production.md'),

@@ -139,7 +139,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...WORKLOAD,
     'core/volume-copy',
     PLANNER,
-    ...tools('backup', 'members', 'databases', 'stops'),
+    ...tools('backup', 'catalog', 'members', 'databases', 'stops', 'owners'),
   ],
   'tools/reassign': [...CLIENT, 'tools/owners'],
   'tools/lint': [...core('base', 'api'), 'cluster/apiserver', ...tools('catalog', 'owners/plan')],

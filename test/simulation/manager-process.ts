@@ -22,13 +22,15 @@ const CONTROLLERS = [
   'node-lifecycle',
   'taint-eviction',
   'disruption',
-].join(',');
+];
 
 export interface ManagerProgramOptions {
   readonly world: World;
   readonly emulatedVersion: '1.36' | '1.37';
   readonly featureGates: ReadonlyMap<string, boolean>;
   readonly database: Database | undefined;
+  /** The names of further controllers. */
+  readonly more?: readonly string[];
 }
 
 /**
@@ -55,7 +57,7 @@ export function managerProgram(options: ManagerProgramOptions): Program {
     const informers = createInformerFactory({ client, clock, random, logger });
     const context = { client, informers, clock, random, logger };
     const controllers = createControllers(
-      selectControllers(CONTROLLERS, { hasNodes: true }),
+      selectControllers([...CONTROLLERS, ...(options.more ?? [])].join(','), { hasNodes: true }),
       context,
       {
         featureGates,

@@ -5,10 +5,10 @@ import { addClusterOptions, durationOption, nonEmpty } from '../options.ts';
 
 export function moveCommand(): Command {
   const command = new Command('move')
-    .description('move a running set or Helm release with its data to another cluster')
+    .description('move a running Helm release, set or Deployment with its data to another cluster')
     .argument(
-      '<set>',
-      'what to move: sts/web, oset/web, or release/shop for all sets of a Helm release',
+      '<what>',
+      'what to move: release/shop for a whole Helm release, sts/web, oset/web or deploy/web',
     )
     .requiredOption('--to <context>', 'context of the target cluster', nonEmpty);
   command.option('--dry-run', 'show the steps, sizes and estimated downtime, and change nothing');
@@ -19,7 +19,10 @@ export function moveCommand(): Command {
       nonEmpty,
     )
     .option('--back', 'reverse the move; the members return with their current data')
-    .option('--at-once', 'stop all members together, so that they never run in both clusters')
+    .option(
+      '--at-once',
+      'accept a short downtime: stop all pods together, so that they never run in both clusters',
+    )
     .addOption(
       new Option(
         '--one-by-one',

@@ -75,7 +75,8 @@ export function planText(
     ? Math.max(0, ...downs)
     : sum((forecast) => forecast.downSeconds);
   const total = timeText(sum(({ copySeconds }) => copySeconds) + downSeconds);
-  const pace = record.isAtOnce ? 'all members together' : 'one member at a time';
+  const last = previews.some(({ side }) => side.group) ? ', and then its other workloads' : '';
+  const pace = record.isAtOnce ? 'all members together' : `one member at a time${last}`;
   return [
     `${name.kind} ${name.namespace}/${name.name} from ${from.name} to ${to.name}, ${pace}\n`,
     objects.length > 0
@@ -85,12 +86,23 @@ export function planText(
     `\n${tableText([['MEMBER', 'PVCS', 'DATA', 'COPY', 'DOWNTIME', 'STEPS'], ...rows])}\n`,
     `${formatBytes(sum(({ bytes }) => bytes))} in about ${total}, `,
     `at ${formatBytes(ASSUMED_BYTES_PER_SECOND)}/s if members start as fast as they did last time.\n`,
-    `The cluster ${from.name} keeps ${previews.length > 1 ? 'the sets without members, and their' : 'the set without members, and its'} PVCs, until you delete them.\n`,
+    `The cluster ${from.name} keeps ${keptText(previews)} PVCs, until you delete them.\n`,
     ...remarks.map((remark) => `Warning: ${remark}\n`),
   ].join('');
 }
 
-function stepsOf({ claims, isAtRest, handsOver, copySeconds }: MemberForecast, to: string): string {
+function keptText(previews: readonly Preview[]): string {
+  if (previews.some(({ side }) => side.group)) return 'the stopped workloads, and their';
+  return previews.length > 1
+    ? 'the sets without members, and their'
+    : 'the set without members, and its';
+}
+
+function stepsOf(
+  { pod, claims, isAtRest, handsOver, copySeconds }: MemberForecast,
+  to: string,
+): string {
+  if (pod.startsWith('pvc/')) return 'copy';
   if (isAtRest) return claims.length > 0 ? 'copy; stays offline' : 'stays offline';
   const steps = [
     copySeconds > 0 && 'copy',

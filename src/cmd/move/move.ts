@@ -4,6 +4,8 @@ import { hostname } from 'node:os';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { programPath } from '../../cluster/host/program-path.ts';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
+import { helmReleaseOf } from '../../core/api/meta/helm-release.ts';
+import { isGroup } from '../../core/api/ordinal/move-group.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import type { Confirm } from '../../core/base/consent.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -19,6 +21,7 @@ import {
   readSetName,
   type SetName,
 } from '../../tools/backup/objects/set-name.ts';
+import { readGroupResult } from '../../tools/move/group/group-result.ts';
 import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
 import type { MoveEvent } from '../../tools/move/move-options.ts';
 import { moveRelease, type ReleaseMoveOptions } from '../../tools/move/move-release.ts';
@@ -31,7 +34,6 @@ import { workloadsBeside } from '../../tools/move/plan/release-parts.ts';
 import type { PodOperations } from '../../tools/move/pod-operations.ts';
 import { preview, previewRelease } from '../../tools/move/preview.ts';
 import { readWorkloads } from '../../tools/move/read-workloads.ts';
-import { readLeftovers } from '../../tools/move/release-leftovers.ts';
 import { withRequestTimeout } from '../../tools/move/request-timeout.ts';
 import { readSideView, type MoveCluster } from '../../tools/move/site.ts';
 import { contextText } from '../chosen-cluster.ts';
@@ -129,15 +131,18 @@ async function carryOut(request: MoveRequest, options: ReleaseMoveOptions, acces
     return { sets: [arrival], losses: arrival.losses ?? [] };
   };
   const { sets, losses } = isSetName(name) ? await alone() : await moveRelease(request, options);
-  const arrivals = sets.flatMap((one) => (one.type === 'arrived' ? one : []));
+  const parts = sets.flatMap((one) => (one.type === 'arrived' ? one : []));
+  const arrivals = parts.filter(({ set }) => !isGroup(set));
   const left = arrivals.flatMap((arrival) => arrival.left ?? []);
-  const arrived = arrivals.map(({ set }) => set);
+  const group = arrivals.length < parts.length ? await readGroupResult(request) : undefined;
+  const arrived = [...(group?.arrived ?? []), ...arrivals.map(({ set }) => set)];
+  const example = left[0] ?? group?.left.find(helmReleaseOf);
   const result = {
     arrived,
     left: await Promise.all(left.map((set) => readSideView(from, set))),
+    group,
     schedules: await findSchedules(from.client, arrived),
-    leftovers: isSetName(name) || arrived.length === 0 ? undefined : await readLeftovers(request),
-    beside: left[0] ? workloadsBeside(left[0], await readWorkloads(from, name.namespace)) : [],
+    beside: example ? workloadsBeside(example, await readWorkloads(from, name.namespace)) : [],
   };
   print(finishedMoveText(request, result, access));
   if (losses.length > 0) throw lossOf(losses);
@@ -145,18 +150,18 @@ async function carryOut(request: MoveRequest, options: ReleaseMoveOptions, acces
 
 async function readMovedSet(words: string, cluster: OpenCluster): Promise<SetName> {
   const subject = parseNonSetSubject(words, cluster.namespace);
-  if (subject?.kind === 'Helm release') return subject;
+  if (subject?.kind === 'Helm release' || subject?.kind === 'Deployment') return subject;
   const name = await readSetName(words, cluster).catch((error: unknown) => {
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
   });
   if (name && !name.custom) return name;
   throw new OrdinalError(
     'ORD_MOVE_REFUSED',
-    `"${words}" is not a StatefulSet, an OrdinalSet or a Helm release`,
+    `"${words}" is not a StatefulSet, an OrdinalSet, a Deployment or a Helm release`,
     {
       action: name
         ? operatedMoveAdvice(name.kind, name.custom?.group)
-        : 'specify one as sts/web, oset/web or release/shop',
+        : 'specify one as sts/web, oset/web, deploy/web or release/shop',
     },
   );
 }

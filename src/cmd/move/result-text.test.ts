@@ -29,7 +29,7 @@ test.each([
     const left = [{ set, claims: [] } as unknown as SideView];
     const text = finishedMoveText(
       request,
-      { arrived: [set], left, beside: sets.map(setOf), leftovers: undefined, schedules: [] },
+      { arrived: [set], left, beside: sets.map(setOf), schedules: [] },
       { from: { context: from }, to: { context: to } },
     );
     expect(text.trimEnd().split('\n').at(-1)).toContain(step);

@@ -1,7 +1,8 @@
 // What `ordinal move` prints at its end: where the members run, and what is left behind.
+import { isClaim } from '../../core/api/meta/group-kind.ts';
 import { helmReleaseOf, releaseNamespaceOf } from '../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { isSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isSet } from '../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,
   COPY_OF_ANNOTATION,
@@ -12,21 +13,21 @@ import { commandOf, type Command } from '../../core/base/pure/command.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { commandWriter } from '../../core/shell/command-writer.ts';
 import { isUnexamined } from '../../core/volume-guard/plan/reason.ts';
+import type { GroupResult } from '../../tools/move/group/group-result.ts';
 import type { MoveRequest } from '../../tools/move/move-state.ts';
 import { releaseMoveCommand, workloadWordOf } from '../../tools/move/plan/release-parts.ts';
 import type { SideView } from '../../tools/move/plan/view.ts';
-import type { Leftovers } from '../../tools/move/release-leftovers.ts';
 
 /** The options that select the cluster which the members have left, and the one where they run. */
 export type ClusterAccess = Readonly<Record<'from' | 'to', ClusterOptions>>;
 
 export interface MoveResult {
-  readonly arrived: readonly AnySet[];
+  readonly arrived: readonly KubernetesObject[];
   /** The empty sets in the cluster that the members have left. */
   readonly left: readonly SideView[];
   /** The other workloads that their Helm release has there. */
   readonly beside: readonly KubernetesObject[];
-  readonly leftovers: Leftovers | undefined;
+  readonly group?: GroupResult | undefined;
   /** The CronJobs there that back the sets up. */
   readonly schedules: readonly string[];
 }
@@ -40,13 +41,12 @@ export function finishedMoveText(
   access: ClusterAccess,
 ): string {
   const { from, to } = request;
-  const { arrived, left, leftovers, schedules } = result;
+  const { arrived, left, group, schedules } = result;
   if (arrived.length === 0) return 'there is nothing to move\n';
   return [
-    `${arrived.map(nameOf).join(', ')} ${arrived.length > 1 ? 'run' : 'runs'} at ${to.name}\n`,
-    leftovers ? leftoversText(request, leftovers, access) : '',
-    left.length > 0
-      ? removalText(request, left, access.from) + releaseText(request, result, access)
+    `${arrived.map(wordOf).join(', ')} ${verbOf(arrived)} at ${to.name}\n`,
+    left.length > 0 || group?.left.length
+      ? removalText(request, result, access.from) + releaseText(request, result, access)
       : '',
     schedules.length > 0
       ? `A backup schedule stays behind in ${from.name} (CronJob ${schedules.join(', ')}), where it can no longer back this data up. Schedule backups in ${to.name}.\n`
@@ -54,25 +54,19 @@ export function finishedMoveText(
   ].join('');
 }
 
-function leftoversText(
-  { from, to }: MoveRequest,
-  { workloads, start, stop, drifted }: Leftovers,
-  access: ClusterAccess,
-): string {
-  const caution =
-    drifted.length > 0
-      ? `Helm would undo what was changed in ${drifted.join(', ')} without it, so first bring the chart's values, or its post-renderer, in line with that. `
-      : '';
-  return (
-    `The other workloads of the release were not moved: ${workloads.join(', ')}. ${caution}` +
-    `To start them in ${to.name}, run:\n${linesOf(start, access.to)}` +
-    (stop.length > 0 ? `To stop them in ${from.name}, run:\n${linesOf(stop, access.from)}` : '')
-  );
+const wordOf = (object: KubernetesObject) => {
+  if (isClaim(object)) return `pvc/${nameOf(object)}`;
+  return isSet(object) ? nameOf(object) : workloadWordOf(object);
+};
+
+function verbOf(arrived: readonly KubernetesObject[]): string {
+  const [one, many] = arrived.every(isClaim) ? ['is', 'are'] : ['runs', 'run'];
+  return arrived.length > 1 ? many : one;
 }
 
 function removalText(
   { from, name }: MoveRequest,
-  left: readonly SideView[],
+  { left, group }: MoveResult,
   access: ClusterOptions,
 ) {
   const claims = left.flatMap(({ set, claims: all }) => {
@@ -83,10 +77,12 @@ function removalText(
   });
   const objects = [
     ...left.map(({ set }) => workloadWordOf(set)),
-    ...claims.map((claim) => `pvc/${nameOf(claim)}`),
+    ...[...claims, ...(group?.left ?? [])].map(wordOf),
   ];
-  const [sets, its] = left.length > 1 ? ['sets', 'their'] : ['set', 'its'];
-  const data = claims.length > 0 ? `, and ${its} PVCs with the old data` : '';
+  const kind = group ? 'stopped workload' : 'set';
+  const [sets, its] = left.length > 1 || group ? [`${kind}s`, 'their'] : [kind, 'its'];
+  const data =
+    claims.length > 0 || group?.left.some(isClaim) ? `, and ${its} PVCs with the old data` : '';
   return (
     `${from.name} still has the ${sets}${data}. ` +
     `The scheduling gate ${MOVED_GATE} keeps ${its} pods from starting. To remove the ${sets}, run:\n` +
@@ -95,27 +91,33 @@ function removalText(
 }
 
 function releaseText(
-  { from, isBack, moveOptions = [] }: MoveRequest,
-  { left, beside }: MoveResult,
+  { from, to, name, isBack, moveOptions = [] }: MoveRequest,
+  { left, group, beside }: MoveResult,
   access: ClusterAccess,
 ): string {
-  const { set } = left[0]!;
-  const release = helmReleaseOf(set);
-  if (release === undefined) return '';
-  const caution = `After that, an upgrade of the Helm release ${release} there would start a second, empty set. `;
-  const live = beside.filter(isSet);
+  const shared = group?.sharedStorage ?? [];
+  if (shared.length > 0)
+    return `The PVC ${shared.join(', ')} has the same storage in ${to.name}. Before you delete it in ${from.name}, or uninstall its release, make sure that its volume there has the reclaim policy Retain.\n`;
+  const set = left[0]?.set ?? group?.left.find(helmReleaseOf);
+  const release = set && helmReleaseOf(set);
+  if (!set || release === undefined) return '';
+  const caution = `After that, an upgrade of the Helm release ${release} there would start a second, empty ${group ? 'application' : 'set'}. `;
+  const live = beside.filter(({ kind }) => kind !== 'DaemonSet');
   if (live.length > 0) {
-    const options = [...moveOptions, ...(live.length > 1 ? ['--at-once'] : [])];
+    const isPlain = live.length === 1 && isSet(live[0]!);
+    const options = [...moveOptions, ...(isPlain ? [] : ['--at-once'])];
     return (
-      `${caution}Do not uninstall the release yet, because it still has members in ${from.name} ` +
+      `${caution}Do not uninstall the release yet, because it still has ${live.every(isSet) ? 'members' : 'workloads'} in ${from.name} ` +
       `(${live.map(workloadWordOf).join(', ')}). To move them first, run:\n` +
       linesOf([releaseMoveCommand(set, options)], isBack ? access.to : access.from)
     );
   }
+  // Only the move of the release has brought Helm's history, and the PVCs that no pod uses.
+  if (name.kind === 'Deployment') return '';
   const namespace = releaseNamespaceOf(set) ?? namespaceOf(set);
   const others =
     beside.length > 0
-      ? `, with its other workloads (${beside.map(workloadWordOf).join(', ')}) and their PVCs`
+      ? `, with ${beside.map(workloadWordOf).join(', ')}, which still runs there`
       : '';
   return (
     `${caution}To remove the release there${others}, run:\n` +

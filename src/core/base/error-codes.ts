@@ -409,8 +409,8 @@ export const ERRORS_BY_TOPIC = {
       remedy: 'Check the location with `ordinal backup list SOURCE`.',
     },
     ORD_BACKUP_MOVED: {
-      cause: 'The set is being moved, or has been moved, to another cluster.',
-      remedy: 'Finish the move, and back up the set in the cluster where it runs.',
+      cause: 'The set or Deployment is being moved, or has been moved, to another cluster.',
+      remedy: 'Finish the move, and back it up in the cluster where it runs.',
     },
     ORD_BACKUP_NAME: {
       cause:

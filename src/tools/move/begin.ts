@@ -1,7 +1,7 @@
 // Prepares a move by creating the set's dependencies and an empty set in the target cluster. Each
 // step is idempotent, and the record that marks the move as begun is written last.
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
-import { nameOf, uidOf } from '../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import {
@@ -40,7 +40,15 @@ import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './pl
 import { keepsTargetSet } from './plan/target-start.ts';
 import { specHashesOf } from './plan/updates.ts';
 import type { PodOperations } from './pod-operations.ts';
-import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
+import {
+  changeSet,
+  patchSet,
+  objectNameOf,
+  readSet,
+  setClientOf,
+  isSameSet,
+  type MoveCluster,
+} from './site.ts';
 import { surveyClusters, type MoveEndpoints } from './survey.ts';
 import { tryTargetClaims } from './target-claims.ts';
 import { podQuotaObstacle } from './target-pods.ts';
@@ -127,9 +135,13 @@ export async function checkAdmission(
  */
 export function reversing<T extends MoveSettings>(record: MoveRecord | undefined, options: T): T {
   if (!record) return options;
+  // A group that needed no consent must not make its set stop at once.
+  const { group, shared, release } = record;
+  const hasFollowedSet =
+    group && shared.length + group.sharedStorage.length === 0 && release?.sets.length === 1;
   return {
     ...options,
-    isAtOnce: options.isAtOnce ?? record.isAtOnce,
+    isAtOnce: options.isAtOnce ?? (hasFollowedSet ? undefined : record.isAtOnce),
     allowsDifferentConfig: true,
     isReversal: true,
   };
@@ -144,7 +156,7 @@ export async function beginMove(
   const checked = await checkMove(route, set, options);
   await confirmConcerns(checked.concerns, options);
   if (await removeOldSet(checked)) return false;
-  await writeRecord(checked, await prepareTarget(checked, options), options);
+  await writeRecord({ from: route.from, set }, await prepareTarget(checked, options), options);
   return true;
 }
 
@@ -199,13 +211,16 @@ export async function prepareTarget(
 }
 
 export async function writeRecord(
-  { route: { from, name }, survey }: CheckedMove,
+  { from, set }: { readonly from: MoveCluster; readonly set: AnySet },
   record: MoveRecord,
   { mover }: Pick<BeginMoveOptions, 'mover'>,
 ): Promise<void> {
-  const { set } = survey.source;
   // A changed status is tolerated. Any other change causes a conflict and a new survey.
-  const now = await readSet(from, name);
+  const now = await readSet(from, {
+    kind: set.kind,
+    namespace: namespaceOf(set),
+    name: nameOf(set),
+  });
   const annotations = { [MOVE_ANNOTATION]: moveRecordText(record), [MOVE_OWNER_ANNOTATION]: mover };
   await changeSet(from, now && isSameSet(now, set) ? now : set, { annotations });
 }

@@ -20,6 +20,7 @@ import { restoreSteps } from '../backup/restore/creation/restore-order.ts';
 import { objectCreator } from '../backup/restore/objects/create-objects.ts';
 import { isInstalledAtTarget, lastHelmRevisionOf, updateHelmHistory } from './helm-history.ts';
 import type { PreMoveState } from './plan/pre-move-state.ts';
+import type { MoveCluster } from './site.ts';
 import type { MoveEndpoints } from './survey.ts';
 
 type Warn = (message: string) => void;
@@ -33,13 +34,8 @@ export async function createTargetObjects(
   warn: Warn,
 ): Promise<void> {
   const { to, name, release } = route;
-  await to.client
-    .resource(namespaces)
-    .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: name.namespace } })
-    // A user who may not create namespaces may still use this one.
-    .catch(ignoring((error) => isAlreadyExists(error) || isForbidden(error)));
+  await createNamespace(to, name.namespace);
   const present = await readSetObjects(to.client, name);
-  const maker = objectCreator(to.client);
   const isRelease = isReleaseRecordOf(survey.source.set);
   const records = survey.objects.filter(isRelease);
   const recordsThere = present.filter(isRelease);
@@ -50,18 +46,38 @@ export async function createTargetObjects(
   const keepsHistory = isInstalled || isAhead || follows;
   if (isAhead && records.length > 0)
     warn(`the Helm release has later revisions in ${to.name}, so its history there is kept`);
-  for (const object of restoreSteps(portableObjectsOf(survey.objects)).before) {
+  const objects = survey.objects.filter((object) => !(isRelease(object) && keepsHistory));
+  await createMissingObjects(to, objects, { present, warn });
+  if (!keepsHistory) await updateHelmHistory(to, records, recordsThere);
+  await exportService(route, survey, warn);
+}
+
+export async function createNamespace({ client }: MoveCluster, name: string): Promise<void> {
+  await client
+    .resource(namespaces)
+    .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    // A user who may not create namespaces may still use this one.
+    .catch(ignoring((error) => isAlreadyExists(error) || isForbidden(error)));
+}
+
+/** `present` are objects that the target is known to have. */
+export async function createMissingObjects(
+  to: MoveCluster,
+  objects: readonly KubernetesObject[],
+  { present, warn }: { present: readonly KubernetesObject[]; warn: Warn },
+): Promise<void> {
+  const maker = objectCreator(to.client);
+  const { before, after } = restoreSteps(portableObjectsOf(objects));
+  for (const object of [...before, ...after]) {
     const words = `${object.kind} ${nameOf(object)}`;
+    const differs = `${words} differs in ${to.name}, and was left as it is there`;
     const same = present.find(
       (other) => other.kind === object.kind && nameOf(other) === nameOf(object),
     );
-    if (isRelease(object) && keepsHistory) continue;
     // The default ServiceAccount always exists, and gets the pull secrets added.
     if (same && words !== 'ServiceAccount default') {
       // The survey has compared the Secrets and ConfigMaps.
-      const isConfig = object.kind === 'Secret' || object.kind === 'ConfigMap';
-      if (!isConfig && differ(same, object))
-        warn(`${words} differs in ${to.name}, and was left as it is there`);
+      if (!isConfig(object) && differ(same, object)) warn(differs);
       continue;
     }
     await maker.make([object]).catch(async (error: unknown) => {
@@ -70,10 +86,11 @@ export async function createTargetObjects(
       await maker.make([withoutNodePorts(object)]);
       warn(`${words} has other node ports in ${to.name}`);
     });
+    if (maker.differing.has(object) && !same && !isConfig(object)) warn(differs);
   }
-  if (!keepsHistory) await updateHelmHistory(to, records, recordsThere);
-  await exportService(route, survey, warn);
 }
+
+const isConfig = ({ kind }: KubernetesObject) => kind === 'Secret' || kind === 'ConfigMap';
 
 function differ(one: KubernetesObject, other: KubernetesObject): boolean {
   const essence = (object: KubernetesObject) => {

@@ -1,6 +1,6 @@
 // Reads the Secrets and ConfigMaps of a set's pods in the target cluster, and compares them.
-import { overrideVariantsOf } from '../../core/api/core/pod/pod-specs.ts';
 import { requiredObjects } from '../../core/api/core/pod/required-objects.ts';
+import type { PodSpec } from '../../core/api/generated/types.ts';
 import { releaseNameOf } from '../../core/api/meta/helm-release.ts';
 import {
   nameOf,
@@ -27,20 +27,25 @@ import type { MoveCluster } from './site.ts';
 export const configApiOf = ({ client }: MoveCluster, { kind }: KubernetesObject) =>
   client.resource((kind === 'Secret' ? secrets : configMaps) as ResourceDefinition);
 
+interface ConfigUsers {
+  readonly specs: readonly PodSpec[];
+  /** The sets that may have recorded a difference at the first move. */
+  readonly recorders: readonly (AnySet | undefined)[];
+}
+
 /** `objects` are those of the source cluster. What the target lacks is created, so it is equal. */
 export async function compareConfigs(
   target: MoveCluster,
-  [set, targetSet]: readonly [source: AnySet, target: AnySet | undefined],
+  { specs, recorders }: ConfigUsers,
   objects: readonly KubernetesObject[],
 ): Promise<ConfigDifference[]> {
-  const specs = overrideVariantsOf(set).map(({ spec }) => spec?.template.spec);
   const differences: ConfigDifference[] = [];
   for (const config of configsOfPods(specs, objects)) {
     const api = configApiOf(target, config);
     const there = await api.get(namespacedName(config)).catch(ignoring(isNotFound));
     const difference = there && configDifferenceOf(config, there);
     if (!difference) continue;
-    const isKnown = [set, targetSet].some((recorder) => isRecordedOn(recorder, difference));
+    const isKnown = recorders.some((recorder) => isRecordedOn(recorder, difference));
     differences.push({ ...difference, isKnown });
   }
   return differences;

@@ -8,14 +8,37 @@ import {
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
-import type { SideView } from './plan/view.ts';
+import { blueprintOf, groupCopiesOf } from './plan/group/copies.ts';
+import { namesakeOf } from './plan/group/workloads.ts';
+import type { GroupView, SideView } from './plan/view.ts';
 import type { CopyRequest } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
 
 export interface CopyRoute {
   readonly from: SideView & { readonly site: MoveCluster };
-  readonly to: { readonly site: MoveCluster; readonly set: AnySet };
+  readonly to: {
+    readonly site: MoveCluster;
+    readonly set: AnySet;
+    readonly group?: Pick<GroupView, 'workloads'>;
+  };
   readonly record: Pick<MoveRecord, 'own' | 'shared'>;
+}
+
+/** One for each member of a set. A group has one for each workload, and for each unused PVC. */
+export function copyRequestsOf(route: CopyRoute, ordinals: readonly number[]): CopyRequest[] {
+  const { from, to } = route;
+  const { group } = from;
+  const ofMembers = ordinals.map((ordinal) => copyRequestOf(route, ordinal));
+  if (!group || !ofMembers[0]) return ofMembers;
+  return groupCopiesOf(group, ofMembers[0].claims).map(({ workload, member, claims }) => {
+    const next = workload && (namesakeOf(workload, to.group?.workloads ?? []) ?? workload);
+    const isActive = workload !== undefined;
+    return {
+      claims,
+      from: { site: from.site, member, isActive },
+      to: { site: to.site, member: next ? blueprintOf(next) : member, isActive },
+    };
+  });
 }
 
 export function copyRequestOf({ from, to, record }: CopyRoute, ordinal: number): CopyRequest {

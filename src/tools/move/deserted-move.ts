@@ -10,6 +10,7 @@ import {
 } from '../../core/api/ordinal/move-record.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { finishMoveAtSource } from './finish-move.ts';
+import { finishGroupAtSource } from './group/finish-group.ts';
 import { RECOVERY_ADVICE, sideOf, type ReleaseView } from './plan/release-step.ts';
 import { assertSetUnchanged, changeSet, readSideView, type MoveCluster } from './site.ts';
 
@@ -25,6 +26,7 @@ export async function endDesertedMove(
   set: AnySet,
   { record, release, mover }: Desertion,
 ): Promise<boolean> {
+  const isOurEnd = record.isEnding && annotationOf(set, MOVE_OWNER_ANNOTATION) === mover;
   if (release && 'first' in release) {
     const { name, record: decision } = release.first;
     if (decision ? sideOf(decision) === 'away' : record.stopped) {
@@ -32,13 +34,14 @@ export async function endDesertedMove(
       throw new OrdinalError('ORD_MOVE_REFUSED', message, { action: RECOVERY_ADVICE });
     }
     if (decision?.stopped) return false;
-  } else if (release?.followers.some((peer) => peer.record)) {
-    if (record.isEnding && annotationOf(set, MOVE_OWNER_ANNOTATION) === mover) return false;
+  } else if (release?.followers.some((peer) => peer.record) || (record.group && !isOurEnd)) {
+    if (isOurEnd) return false;
     const ending = moveRecordText({ ...record, stopped: undefined, isEnding: true });
     const annotations = { [MOVE_ANNOTATION]: ending, [MOVE_OWNER_ANNOTATION]: mover };
     await changeSet(site, set, { annotations });
     return false;
   }
+  if (record.group) return await finishGroupAtSource(site, set, record).then(() => true);
   const home = await readSideView(site, set);
   await assertSetUnchanged(site, set);
   await finishMoveAtSource(site, home, record);

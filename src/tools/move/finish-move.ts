@@ -117,7 +117,7 @@ interface ClaimMarks {
   readonly sources?: SideView['claims'];
 }
 
-async function markClaims(
+export async function markClaims(
   { client }: MoveCluster,
   { set, claims }: SideView,
   { record, copyOf, sources = [] }: ClaimMarks,

@@ -1,5 +1,5 @@
 // Refuses a move that would lose a database, because only the data of PVCs is copied.
-import { isControlledBy } from '../../core/api/meta/object.ts';
+import { isControlledBy, nameOf } from '../../core/api/meta/object.ts';
 import { ordinalOf } from '../../core/api/ordinal/pod-identity.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
@@ -18,15 +18,17 @@ import type { MoveCluster } from './site.ts';
  */
 export async function refuseLostDatabases(
   site: MoveCluster,
-  { set, pods, claims }: SideView,
+  { set, pods, claims, group }: SideView,
   operations: Partial<Pick<PodOperations, 'hasOwnFiles' | 'findStrayDatabases'>> = {},
 ): Promise<readonly string[]> {
   const examined: PodWithDataOutside[] = [];
-  const members = pods.filter((pod) => isControlledBy(pod, set));
+  const members = group?.pods ?? pods.filter((pod) => isControlledBy(pod, set));
   for (const found of await readDataOutside(site.client, members)) {
     const { pod, outside } = found;
     if (!hasFilesToLose(pod, outside)) continue;
-    const member = memberOf(set, ordinalOf(pod), pod);
+    const member = group
+      ? { name: nameOf(pod), template: pod, pod }
+      : memberOf(set, ordinalOf(pod), pod);
     const isOnPvc = await operations.hasOwnFiles?.(site, { ...found, member, claims });
     const finding: PodWithDataOutside = isOnPvc ? { ...found, look: 'found' } : found;
     examined.push(finding);

@@ -4,8 +4,7 @@ import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { MoveSide, ReleaseMove } from '../../core/api/ordinal/move-record.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { commandLine, quotedCommand, replaceCommands } from '../../core/base/pure/command.ts';
-import { configWarning } from './plan/concerns.ts';
-import type { PreMoveState } from './plan/pre-move-state.ts';
+import { configWarning, type ConfigComparison } from './plan/concerns.ts';
 import type { MoveStep } from './plan/view.ts';
 import type { MoveCluster } from './site.ts';
 import type { MoveEndpoints } from './survey.ts';
@@ -20,7 +19,7 @@ export function partOfReleaseError(
   release: ReleaseMove,
 ) {
   const words = [`release/${release.name}`, '-n', name.namespace, ...moveOptions, '--at-once'];
-  const message = `${name.name} is being moved with the other sets of the Helm release ${release.name}, so it cannot move alone`;
+  const message = `${name.name} is being moved with the other parts of the Helm release ${release.name}, so it cannot move alone`;
   const action = `move the release instead: ${quotedCommand('ordinal', 'move', ...words)}`;
   return new OrdinalError('ORD_MOVE_REFUSED', message, { action });
 }
@@ -38,7 +37,10 @@ export function moveRefusalError(
 }
 
 /** An unfinished move can always be resumed or reversed, so a difference is only a warning. */
-export function warnOfConfigs(survey: PreMoveState, work: { warn(message: string): void }): void {
+export function warnOfConfigs(
+  survey: Omit<ConfigComparison, 'isReturn'>,
+  work: { warn(message: string): void },
+): void {
   const warning = configWarning(survey);
   if (warning) work.warn(warning);
 }

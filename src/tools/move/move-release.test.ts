@@ -21,6 +21,7 @@ import { createClient } from '../../core/client/create-client.ts';
 import { createFakeApi } from '../../core/client/testing/fake-api.ts';
 import { beginRelease } from './begin-release.ts';
 import { beginMove } from './begin.ts';
+import { discoveryOf } from './group/discovery.fixture.ts';
 import type { MoveEvent } from './move-options.ts';
 import { moveRelease } from './move-release.ts';
 import { move } from './move.ts';
@@ -40,7 +41,10 @@ const nameFor = (name: string) => ({ kind: 'StatefulSet', namespace, name });
 
 function siteOf(context: string, seed: number) {
   const api = createFakeApi({ clock: new ManualClock(), random: seededRandom(seed) });
-  const client = createClient(api.transport);
+  const discovery = discoveryOf();
+  const request: typeof api.transport.request = async (asked) =>
+    discovery.get(asked.path) ?? (await api.transport.request(asked));
+  const client = createClient({ ...api.transport, request });
   const addSet = (name: string, spec: Partial<AnySetSpec> = {}, more = {}) =>
     client
       .resource(statefulSets)
@@ -132,19 +136,13 @@ test.each([
   await expectRefusal(text);
 });
 
-test('the PVC of a Deployment refuses the move, until that has stopped and its data is there', async () => {
-  const { from, to, request, options, expectRefusal } = await twoSets();
-  const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'uploads' } }];
-  const spec = { selector: {}, template: { spec: { containers: [], volumes } } };
+test('a Deployment refuses the move of a release that is not stored in the namespace', async () => {
+  const { from, expectRefusal } = await twoSets();
+  const spec = { selector: {}, template: { spec: { containers: [] } } };
   const metadata = { namespace, name: 'web', annotations };
   const api = from.client.resource(deployments);
   await api.create({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec });
-  await from.addClaim('uploads');
-  await expectRefusal(/PVC uploads of deployment\/web/);
-  await to.addClaim('uploads');
-  await expectRefusal(/PVC uploads of deployment\/web/);
-  await api.patch(metadata, { type: 'merge', body: { spec: { replicas: 0 } } });
-  expect((await previewRelease(request, options, () => operations)).previews).toHaveLength(2);
+  await expectRefusal(/is not stored in this namespace.*deployment\/web/);
 });
 
 test('sets that have arrived or have no members are skipped and named', async () => {

@@ -1,27 +1,35 @@
-// Moves all sets of a Helm release together, by driving one mover for each. plan/release-step.ts
-// has the rules that keep their members from running in both clusters at once.
+// Moves a Helm release or a Deployment, by driving one mover for each set and one for its group.
+// plan/release-step.ts has the rules that keep their pods from running in both clusters at once.
 import { uidOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import type { MoveRecord } from '../../core/api/ordinal/move-record.ts';
+import { isGroup } from '../../core/api/ordinal/move-group.ts';
+import {
+  annotationOf,
+  PLACEHOLDER_FOR_ANNOTATION,
+  type MoveRecord,
+} from '../../core/api/ordinal/move-record.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
-import { beginRelease, refuseWithoutConsent } from './begin-release.ts';
+import { beginRelease } from './begin-release.ts';
 import { reversing } from './begin.ts';
+import { readContent } from './group/read-group.ts';
 import { lockAll } from './lock.ts';
 import { reversedMove } from './move-messages.ts';
 import type { MoveEvent, MoveOptions } from './move-options.ts';
 import { isAvailable, type MoveRequest } from './move-state.ts';
 import { moveLockedSet } from './move.ts';
 import { Mover } from './mover.ts';
+import { waitForGroup } from './plan/group/align.ts';
 import type { PodOperations } from './pod-operations.ts';
-import { checkOtherWorkloads } from './release-leftovers.ts';
 import { ReleaseParty } from './release-party.ts';
 import {
+  endsWithSets,
   isBegun,
   isNotBegun,
   readReleaseState,
   type Begun,
   type NotBegun,
   type ReleaseSet,
+  withoutWaitingGroup,
 } from './release-state.ts';
 import { MovePoller } from './waiter.ts';
 
@@ -48,7 +56,7 @@ export async function moveRelease(
   // Obvious problems are reported before anything is written.
   const sets = await readReleaseState(request);
   for (const one of sets) {
-    if (one.type !== 'arrived' && one.type !== 'empty') continue;
+    if ((one.type !== 'arrived' && one.type !== 'empty') || isGroup(one.request.name)) continue;
     options.tell({ type: 'skips', set: one.request.name.name, hasArrived: one.type === 'arrived' });
   }
   const names = sets.map((one) => one.request.name);
@@ -86,6 +94,9 @@ class ReleaseMover {
   readonly #moved = new Set<string>();
   /** The record of a move in the other direction, which has ended so that ours can begin. */
   #oppositeMove: MoveRecord | undefined;
+  #endsWithSets = false;
+  /** The user has accepted the concerns of the group before its set moved. */
+  #hasAsked = false;
 
   constructor(request: MoveRequest, options: ReleaseMoveOptions) {
     this.#request = request;
@@ -103,39 +114,52 @@ class ReleaseMover {
 
   /** Returns the sets when all have arrived. */
   async #advance(): Promise<ReleaseSet[] | undefined> {
-    const sets = await readReleaseState(this.#request);
+    const all = await readReleaseState(this.#request);
+    this.#endsWithSets ||= endsWithSets(all);
+    const sets = this.#endsWithSets ? withoutWaitingGroup(all) : all;
     const begun = sets.filter(isBegun);
     const waiting = sets.filter(isNotBegun);
-    const reversed = waiting.find(({ set }) => this.#driven.has(uidOf(set)));
+    // A group that has arrived is followed by another, if an upgrade has added to the source since.
+    const reversed = waiting.find(
+      ({ set }) =>
+        this.#driven.has(uidOf(set)) && annotationOf(set, PLACEHOLDER_FOR_ANNOTATION) === undefined,
+    );
     if (reversed) throw reversedMove(reversed.set);
     if (begun.some(({ record }) => record.release)) await this.#resume(begun, waiting);
     else if (begun[0]) await this.#moveAlone(begun[0].request);
     else if (waiting.length > 0) await this.#begin(waiting);
     else {
-      const late = sets.find(
-        (one) =>
-          one.type === 'arrived' && this.#moved.has(one.request.name.name) && !isAvailable(one.set),
-      );
+      const late = await this.#findLate(sets);
       if (!late) return sets;
-      await this.#waiter.pause(`all members of ${late.request.name.name} are available`);
+      await this.#waiter.pause(late);
+    }
+    return undefined;
+  }
+
+  /** A reversal ends before the pods are ready. */
+  async #findLate(sets: readonly ReleaseSet[]): Promise<string | undefined> {
+    for (const one of sets) {
+      const { name } = one.request;
+      if (one.type !== 'arrived' || !this.#moved.has(name.name)) continue;
+      if (isGroup(name)) {
+        const { workloads } = await readContent(this.#request.to, this.#request.name);
+        const step = waitForGroup(workloads);
+        if (step) return step.what;
+      } else if (!isAvailable(one.set)) return `all members of ${name.name} are available`;
     }
     return undefined;
   }
 
   async #begin(sets: readonly NotBegun[], begun?: MoveRecord['release']): Promise<void> {
-    const { operationsOf, signal, warn } = this.#options;
+    const { operationsOf, signal } = this.#options;
     const options = reversing(this.#oppositeMove, this.#options);
-    const isAlone = sets.length === 1 && !begun;
-    if (!begun && !isAlone) refuseWithoutConsent(this.#request, sets, options);
-    if (!begun && !options.isReversal)
-      for (const remark of await checkOtherWorkloads(this.#request)) warn(remark);
-    if (isAlone) return await this.#moveAlone(sets[0]!.request);
     const hasBegun = await beginRelease(this.#request, sets, {
       ...options,
-      isAtOnce: true,
+      ...(this.#hasAsked && { allowsDifferentConfig: true }),
       begun,
       operationsOf: (set) => operationsOf(set, signal),
     });
+    this.#hasAsked ||= hasBegun;
     if (!hasBegun) await this.#waiter.pause('the old sets of the release are gone');
   }
 

@@ -63,7 +63,7 @@ export async function readMoveState({ from, to, name, isBack }: MoveRequest): Pr
     if (record === 'unreadable') {
       throw refusal(
         `the annotation ${MOVE_ANNOTATION} of ${name.name} is damaged`,
-        'see docs/guides/move.md',
+        'see docs/reference/move.md',
       );
     }
     if (away && uidOf(away) === record.awayUid) {
@@ -75,7 +75,7 @@ export async function readMoveState({ from, to, name, isBack }: MoveRequest): Pr
     throw refusal(
       `${name.name} in ${sites.home.name} is being moved to ${record.to}, but ` +
         `${sites.away.name} does not have the target set of that move`,
-      'choose that cluster with --to; if its set was deleted, see docs/guides/move.md',
+      'choose that cluster with --to; if its set was deleted, see docs/reference/move.md',
     );
   }
   if (target && (isPlaceholderFor(source, target) || (isBack && !source))) {

@@ -1,11 +1,9 @@
 // Moves a set in a loop: read both clusters, then take one step. A set of a Helm release that moves
 // as a whole also reads the records of the other sets, which may hold a step back.
-import { overrideVariantsOf } from '../../core/api/core/pod/pod-specs.ts';
 import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isConflict, isForbidden, isInvalid } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { podNameOf } from '../../core/api/ordinal/members.ts';
 import {
   annotationOf,
   isOfflineMember,
@@ -15,22 +13,20 @@ import {
   type MoveSide,
   membersOnSide,
   moveRecordText,
+  otherSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import { monotonicMs } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { beginMove, reversing } from './begin.ts';
-import { createTargetObjects } from './bring-objects.ts';
 import { endDesertedMove } from './deserted-move.ts';
 import { finishMove, releaseBudgetAndClaims } from './finish-move.ts';
+import { changeWorkloads } from './group/change-workloads.ts';
+import { finishGroupMove } from './group/finish-group.ts';
+import { readPartView } from './group/read-group.ts';
 import { protectClaims } from './keep-claims.ts';
 import { moveBusyError } from './lock.ts';
-import {
-  moveRefusalError,
-  partOfReleaseError,
-  reversedMove,
-  warnOfConfigs,
-} from './move-messages.ts';
+import { moveRefusalError, partOfReleaseError, reversedMove } from './move-messages.ts';
 import type { FinishedMove, MoveOptions } from './move-options.ts';
 import {
   isAvailable,
@@ -39,12 +35,14 @@ import {
   type MoveState,
   type MoveInProgress,
 } from './move-state.ts';
+import { bringNewObjects, bringRest, compareObjects } from './moving-objects.ts';
+import { copiedNames, hasRequiredAntiAffinity, podNames } from './plan/moving-pods.ts';
 import { drainBlockingBudget } from './plan/new-objects.ts';
 import { nextMoveStep } from './plan/next-step.ts';
 import { placeholderPodFor } from './plan/placeholders.ts';
 import { nextReleaseStep, type ReleaseView } from './plan/release-step.ts';
 import { patchOfFields, overriddenFieldsPatch } from './plan/shape.ts';
-import type { Transfer, MoveStep, MoveView } from './plan/view.ts';
+import type { MoveStep, MoveView, WorkloadStep } from './plan/view.ts';
 import type { ReleaseParty } from './release-party.ts';
 import {
   changeSet,
@@ -54,7 +52,6 @@ import {
   assertSetUnchanged,
   type MoveCluster,
 } from './site.ts';
-import { surveyClusters } from './survey.ts';
 import { VolumeTransfer } from './volume-transfer.ts';
 import { MovePoller } from './waiter.ts';
 
@@ -77,6 +74,8 @@ const UNCONDITIONAL_STEPS = new Set<MoveStep['type']>([
   'hold-drains',
   'keep-claims',
   'hand-over',
+  'change-workloads',
+  'bring-rest',
   'end',
 ]);
 
@@ -99,6 +98,7 @@ export class Mover {
   #refusedPlaceholders: number[] = [];
   #cannotKeepClaims = false;
   #hasComparedConfigs = false;
+  #hasBroughtRest = false;
 
   constructor(request: MoveRequest, options: MoveOptions, party?: ReleaseParty) {
     this.#party = party;
@@ -235,13 +235,13 @@ export class Mover {
     const isOpposite = record.isEnding === true && membersOnSide(record, goal).length === 0;
     this.oppositeMove = isOpposite ? record : undefined;
     if (mayMove && goal === 'home' && !this.#hasComparedConfigs) {
-      warnOfConfigs(await surveyClusters(this.#request, sets.away), this.#options);
+      await compareObjects({ ...this.#request, set: sets.away, record }, this.#options.warn);
       this.#hasComparedConfigs = true;
     }
     if (!(await this.#takeOver(situation))) return false;
     const [home, away] = await Promise.all([
-      readSideView(sites.home, sets.home, record.stopped),
-      readSideView(sites.away, sets.away, record.stopped),
+      readPartView(sites.home, sets.home, record),
+      readPartView(sites.away, sets.away, record),
     ]);
     const { isAtOnce = record.isAtOnce } = this.#options;
     const view = { home, away, record: { ...record, isAtOnce } };
@@ -250,6 +250,7 @@ export class Mover {
     if (step.type === 'refuse') throw moveRefusalError(step, sites);
     if (UNCONDITIONAL_STEPS.has(step.type)) await assertSetUnchanged(sites.home, sets.home);
     if (step.type === 'wait') {
+      if (step.busy) this.carrier.disturb(step.busy);
       const isCovered = mayMove && step.isForOtherSets && this.#party?.isAnyWorking;
       await this.#waiter.pause(step.what, { isUrgent: !!record.stopped, news, isCovered });
     } else if (step.type === 'hand-over') await this.#handOver(situation, step);
@@ -270,6 +271,8 @@ export class Mover {
       handedOver: monotonicMs(this.#options.clock) - atMs < HANDED_OVER_MS ? uid : undefined,
       refusedPlaceholders: this.#refusedPlaceholders,
       cannotKeepClaims: this.#cannotKeepClaims,
+      mover: this.#options.mover,
+      hasBroughtRest: this.#hasBroughtRest,
     };
     if (!release) return nextMoveStep(view, goal, progress);
     const planned = nextReleaseStep({ view, goal, progress }, release);
@@ -291,8 +294,12 @@ export class Mover {
       await this.#pauseWrites(sites[step.side], view[step.side].pods, view.record);
     }
     if ('warning' in step && step.warning) this.#options.warn(step.warning);
-    if (step.type === 'end') await finishMove(sites, view);
-    else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
+    if (step.type === 'end') await (view.record.group ? finishGroupMove : finishMove)(sites, view);
+    else if (step.type === 'change-workloads') await this.#changeWorkloads(sites, view, step);
+    else if (step.type === 'bring-rest') {
+      await bringRest(this.#partOf(sites, view, 'home'), this.#options.warn);
+      this.#hasBroughtRest = true;
+    } else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
     else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
     else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.transfer);
@@ -371,12 +378,21 @@ export class Mover {
     }
   }
 
-  /** Brings the objects that have been added since the move began, such as a Helm revision. */
-  async #bringObjects(sites: MoveInProgress['sites'], { home, record }: MoveView) {
-    const route = { from: sites.home, to: sites.away, name: this.#request.name };
-    const survey = await surveyClusters(route, home.set);
-    warnOfConfigs(survey, this.#options);
-    await createTargetObjects({ ...route, release: record.release }, survey, this.#options.warn);
+  #partOf(sites: MoveInProgress['sites'], view: MoveView, side: MoveSide) {
+    const route = { from: sites[side], to: sites[otherSide(side)], name: this.#request.name };
+    return { ...route, set: view[side].set, record: view.record };
+  }
+
+  #bringObjects = (sites: MoveInProgress['sites'], view: MoveView, from: MoveSide = 'home') =>
+    bringNewObjects(this.#partOf(sites, view, from), this.#options.warn);
+
+  async #changeWorkloads(sites: MoveInProgress['sites'], view: MoveView, step: WorkloadStep) {
+    const { side, action } = step;
+    if (action === 'stop' || action === 'start') this.carrier.disturb(side);
+    if (action === 'start' && step.workloads.some(hasRequiredAntiAffinity))
+      await this.carrier.close();
+    if (action === 'replace') await this.#bringObjects(sites, view, otherSide(side));
+    await changeWorkloads(sites, view, { ...step, mover: this.#options.mover });
   }
 
   async #copyUpdate(sites: MoveInProgress['sites'], view: MoveView, fields: readonly string[]) {
@@ -429,12 +445,12 @@ export class Mover {
   ): Promise<void> {
     try {
       if (step.type === 'open-copy') {
-        this.#options.tell({ type: 'copies', pods: podNames(view, step.transfer) });
+        this.#options.tell({ type: 'copies', pods: copiedNames(view, step.transfer) });
         return await this.carrier.open(sites, view, step.transfer);
       }
       const { isLast, transfer } = step;
       const pass = await this.carrier.pass(isLast);
-      this.#options.tell({ type: 'copied', pods: podNames(view, transfer), isLast, ...pass });
+      this.#options.tell({ type: 'copied', pods: copiedNames(view, transfer), isLast, ...pass });
     } catch (error) {
       // Fence the broken copy before starting another, so that its in-flight data cannot arrive
       // after the next copy has scanned the volume.
@@ -471,12 +487,3 @@ export class Mover {
     return new MovePoller({ ...limits, clock, onLongWait, onIdle });
   }
 }
-
-const hasRequiredAntiAffinity = (set: AnySet) =>
-  overrideVariantsOf(set).some(({ spec }) => {
-    const { podAntiAffinity } = spec?.template.spec?.affinity ?? {};
-    return podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length;
-  });
-
-const podNames = ({ home }: MoveView, { ordinals }: Pick<Transfer, 'ordinals'>) =>
-  ordinals.map((ordinal) => podNameOf(home.set, ordinal));

@@ -1,6 +1,7 @@
 // Computes the remaining work of a move without changing anything.
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
+import { isGroup } from '../../core/api/ordinal/move-group.ts';
 import {
   overriddenFieldsOf,
   membersOnSide,
@@ -8,24 +9,32 @@ import {
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { refuseUnconfirmable } from '../../core/base/consent.ts';
-import { refuseWithoutConsent } from './begin-release.ts';
+import { checkSubject, setsAmong, type CheckedSubject } from './begin-release.ts';
 import { checkAdmission, refuseObstacles, MOVE_WORDING, type CheckOptions } from './begin.ts';
 import { copyRequestOf } from './copy-order.ts';
+import { ONE_MEMBER } from './group/begin-group.ts';
+import { readGroupView } from './group/read-group.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
-import { readMoveState, type MoveRequest, type MoveState } from './move-state.ts';
+import {
+  readMoveState,
+  type MoveRequest,
+  type MoveInProgress,
+  type MoveState,
+} from './move-state.ts';
 import { concernsOf, configWarning, warningsAmong } from './plan/concerns.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
 import type { MoveSettings } from './plan/pre-move-state.ts';
 import { newQuotaDemand } from './plan/quota.ts';
 import type { PodOperations } from './pod-operations.ts';
-import { checkOtherWorkloads } from './release-leftovers.ts';
 import {
+  endsWithSets,
   isBegun,
   isNotBegun,
   readReleaseState,
   refusePartOfRelease,
   type ReleaseSet,
+  withoutWaitingGroup,
 } from './release-state.ts';
 import { surveyClusters } from './survey.ts';
 import { tryTargetClaims } from './target-claims.ts';
@@ -62,20 +71,53 @@ export async function previewRelease(
   given: MoveSettings,
   operationsOf: (set: MoveRequest['name']) => PodOperations,
 ): Promise<ReleasePreview> {
-  const sets = await readReleaseState(release);
-  const [begun, waiting] = [sets.filter(isBegun), sets.filter(isNotBegun)];
-  const isNew = begun.length === 0 && waiting.length > 0;
-  if (isNew && waiting.length > 1) refuseWithoutConsent(release, waiting, given);
-  const remarks = isNew ? await checkOtherWorkloads(release) : [];
-  const pace = begun.some(({ record }) => record.release) && { isAtOnce: true, isResumed: true };
-  const settings = { ...given, ...pace, isOfRelease: true, demand: newQuotaDemand() };
+  const all = await readReleaseState(release);
+  const parts = endsWithSets(all) ? withoutWaitingGroup(all) : all;
+  const [begun, waiting] = [parts.filter(isBegun), parts.filter(isNotBegun)];
+  const together = begun.find(({ record }) => record.release)?.record.release;
+  const checking = { ...given, operationsOf, begun: together, isDryRun: true };
+  const subject =
+    waiting.length > 0 || together ? await checkSubject(release, waiting, checking) : undefined;
+  const settings = subject?.settings ?? { ...given, isOfRelease: true, demand: newQuotaDemand() };
   const previews: Preview[] = [];
-  for (const one of [...begun, ...waiting]) {
+  for (const one of setsAmong([...begun, ...waiting])) {
     const operations = operationsOf(one.request.name);
     const seen = await previewOf(one.request, one, { ...settings, operations });
     if (seen) previews.push(seen);
   }
-  return { previews, remarks, skipped: sets.filter((one) => !isBegun(one) && !isNotBegun(one)) };
+  const moving = begun.find(({ record }) => record.group);
+  if (moving?.type === 'under-way') previews.push(...(await previewMovingGroup(moving)));
+  else if (subject?.group) previews.push(previewGroup(subject));
+  const skipped = parts.filter(
+    (one) => !isBegun(one) && !isNotBegun(one) && !isGroup(one.request.name),
+  );
+  return { previews, remarks: subject?.remarks ?? [], skipped };
+}
+
+function previewGroup({ group, content }: CheckedSubject): Preview {
+  const { survey, concerns, targetClaims } = group!;
+  refuseUnconfirmable(concerns, {}, MOVE_WORDING);
+  const { early, claims, workloads, rest } = content!;
+  return {
+    side: survey.source,
+    record: { own: ONE_MEMBER, shared: survey.shared, isAtOnce: true },
+    ordinals: [0],
+    objects: [...early, ...claims, ...workloads, ...rest].map(
+      (one) => `${one.kind}/${nameOf(one)}`,
+    ),
+    targetClaims,
+    remarks: warningsAmong(concerns),
+  };
+}
+
+async function previewMovingGroup({ sites, sets, record, goal }: MoveInProgress) {
+  const from = otherSide(goal);
+  if (membersOnSide(record, from).length === 0) return [];
+  const [side, there] = await Promise.all(
+    [from, goal].map((at) => readGroupView(sites[at], sets[at], record)),
+  );
+  const targetClaims = there!.claims.filter((claim) => record.shared.includes(nameOf(claim)));
+  return [{ side: side!, record, ordinals: [0], objects: [], targetClaims, remarks: [] }];
 }
 
 async function previewOf(

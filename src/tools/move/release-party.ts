@@ -18,6 +18,7 @@ export class ReleaseParty {
   /** The sets whose mover has not ended, and does not wait for another set. */
   readonly #working: Set<string>;
   readonly #unprepared: Set<string>;
+  readonly #down = new Set<string>();
   #news = new AbortController();
 
   constructor(sets: readonly SetName[], mover: string) {
@@ -47,11 +48,13 @@ export class ReleaseParty {
   }
 
   /** Without a step, the set's mover has ended. */
-  report(name: string, { step, stage }: Partial<ReleaseStep> = {}): void {
+  report(name: string, { step, stage, isDown = false }: Partial<ReleaseStep> = {}): void {
     if (!step || (step.type === 'wait' && step.isForOtherSets)) this.#working.delete(name);
     else this.#working.add(name);
     if (stage === 'prepared') this.#unprepared.delete(name);
-    const isNew = stage !== this.#stages.get(name) || !step;
+    const isNew = stage !== this.#stages.get(name) || !step || isDown !== this.#down.has(name);
+    if (isDown) this.#down.add(name);
+    else this.#down.delete(name);
     this.#stages.set(name, stage);
     if (isNew) this.announce();
   }
@@ -65,12 +68,19 @@ export class ReleaseParty {
     const [first, ...followers] = record.release!.sets;
     const read = async ({ kind, name }: Pick<SetName, 'kind' | 'name'>) => {
       const stage = this.#stages.get(name);
+      const isDown = this.#down.has(name);
       const found = await readSet(home, { kind, namespace, name });
       const owner = annotationOf(found, MOVE_OWNER_ANNOTATION);
-      return { name, stage, owner, record: releaseRecordOf(found, nameOf(set)) };
+      return { name, stage, isDown, owner, record: releaseRecordOf(found, nameOf(set)) };
     };
     if (first!.name === nameOf(set)) return { followers: await Promise.all(followers.map(read)) };
     const leader = await read(first!);
-    return leader.record && leader.owner !== this.#mover ? undefined : { first: leader };
+    if (leader.record && leader.owner !== this.#mover) return undefined;
+    const sentinels = followers.filter((one) => one.isSentinels).map(({ name }) => name);
+    const running = sentinels.find((name) => !this.#down.has(name));
+    return {
+      first: leader,
+      runningSentinels: sentinels.includes(nameOf(set)) ? undefined : running,
+    };
   }
 }

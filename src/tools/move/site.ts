@@ -20,6 +20,7 @@ import { type MoveRecord } from '../../core/api/ordinal/move-record.ts';
 import { isMemberOf } from '../../core/api/ordinal/pod-identity.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
+  configMaps,
   nodes,
   persistentVolumeClaims,
   podDisruptionBudgets,
@@ -40,8 +41,10 @@ export interface MoveCluster {
   readonly commandOptions?: readonly string[];
 }
 
+/** The ConfigMap of a group is read and annotated like a set. It has no spec, and so one member. */
 const definitionOf = ({ kind }: Pick<SetName, 'kind'>) =>
-  kind === 'OrdinalSet' ? ordinalSets : (statefulSets as ResourceDefinition<AnySet>);
+  ([ordinalSets, configMaps].find((one) => one.kind === kind) ??
+    statefulSets) as ResourceDefinition<AnySet>;
 
 export const setClientOf = ({ client }: MoveCluster, set: Pick<SetName, 'kind'>) =>
   client.resource(definitionOf(set));
@@ -78,10 +81,13 @@ export async function changeSet(
   set: AnySet,
   change: SetChange,
 ): Promise<AnySet> {
-  const { annotations = {}, spec = {}, managedFields = [] } = change;
+  const { annotations = {}, spec, managedFields = [] } = change;
   const { uid, resourceVersion } = set.metadata;
   const managers = managedFields.length > 0 && { managedFields };
-  const body = { metadata: { uid, resourceVersion, annotations, ...managers }, spec };
+  const body = {
+    metadata: { uid, resourceVersion, annotations, ...managers },
+    ...(spec && { spec }),
+  };
   return await patchSet(site, set, { body });
 }
 
@@ -132,6 +138,7 @@ export async function readSideView(
   { client }: MoveCluster,
   set: AnySet,
   stopped?: MoveRecord['stopped'],
+  { hasAllPods = false } = {},
 ): Promise<SideView> {
   const { namespace = '' } = set.metadata;
   const podOf = (ordinal: number) =>
@@ -142,7 +149,7 @@ export async function readSideView(
   const nodeOf = (name: string) =>
     client.resource(nodes).get({ name }).catch(ignoring(isNotFoundOrForbidden));
   const [found, claims, budgets, known] = await Promise.all([
-    stopped
+    stopped && !hasAllPods
       ? Promise.all(stopped.ordinals.map(podOf))
       : listAll(client.resource(pods), { namespace }).then(({ items }) => items),
     listAll(client.resource(persistentVolumeClaims), { namespace }),

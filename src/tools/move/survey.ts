@@ -1,6 +1,6 @@
 // Reads both clusters before a move.
 import { podReferences } from '../../core/api/core/pod/pod-references.ts';
-import { overrideVariantsOf } from '../../core/api/core/pod/pod-specs.ts';
+import { overrideVariantsOf, podSpecsOf } from '../../core/api/core/pod/pod-specs.ts';
 import { defineBuiltinResource } from '../../core/api/define-resource.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { isReleaseRecordOf } from '../../core/api/meta/helm-release.ts';
@@ -83,7 +83,11 @@ export async function surveyClusters(route: MoveEndpoints, set: AnySet): Promise
     origin: { name: from.name, commandOptions: from.commandOptions },
     members,
     workloads,
-    differences: await compareConfigs(to, [set, sets?.items[0]], all),
+    differences: await compareConfigs(
+      to,
+      { specs: podSpecsOf(set), recorders: [set, sets?.items[0]] },
+      all,
+    ),
     isReturn: hasRunThere(route, set, sets?.items[0]),
     objects: [...new Set([...objects, ...all.filter(isReleaseRecordOf(set))])].filter(comesAlong),
     named: [...new Set(named)].filter((claim) => !replaced.includes(claim)),

@@ -6,6 +6,7 @@ import { pods } from '../../core/api/resources.ts';
 import { newJobName } from '../../core/volume-copy/leased-job.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
 import type { CopyRoute } from './copy-order.ts';
+import { replicasOf } from './plan/group/copies.ts';
 import type { Obstacle } from './plan/pre-move-state.ts';
 import { newQuotaDemand, podQuotaRefusalOf } from './plan/quota.ts';
 import { readSideView } from './site.ts';
@@ -22,8 +23,11 @@ export async function podQuotaObstacle(
   const quotas = await readQuotas(to.site, namespace);
   if (quotas.length === 0) return undefined;
   const isAlone = demand.pods.length === 0;
-  for (const ordinal of ordinals.filter((member) => !isOfflineMember(record, member))) {
-    const { name, template } = memberOf(to.set, ordinal);
+  const running = ordinals.filter((member) => !isOfflineMember(record, member));
+  const members = from.group
+    ? from.group.workloads.flatMap(replicasOf)
+    : running.map((ordinal) => memberOf(to.set, ordinal));
+  for (const { name, template } of members) {
     const { metadata, spec } = withVolumes(template);
     const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, namespace, name }, spec };
     // The server adds the defaults of a LimitRange. Without them, the sum can only be too low.
@@ -38,7 +42,7 @@ export async function podQuotaObstacle(
   const refusal = podQuotaRefusalOf(quotas, demand.pods, demand.replaced);
   if (refusal === undefined) return undefined;
   return {
-    message: `${to.site.name} has no room for all members of ${isAlone ? nameOf(from.set) : 'the release'}: ${refusal}`,
+    message: `${to.site.name} has no room for all members of ${isAlone && !from.group ? nameOf(from.set) : 'the release'}: ${refusal}`,
     action: 'raise that quota there',
   };
 }

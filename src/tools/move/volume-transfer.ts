@@ -23,7 +23,7 @@ import {
 } from '../../core/volume-guard/plan/reason.ts';
 import { finishVolumeReturns, returnVolume } from '../../core/volume-guard/return-volume.ts';
 import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
-import { copyRequestOf, type CopyRoute } from './copy-order.ts';
+import { copyRequestsOf, type CopyRoute } from './copy-order.ts';
 import { needsAnotherEarlyPass } from './plan/early-passes.ts';
 import {
   claimFor,
@@ -78,8 +78,11 @@ export class VolumeTransfer {
     if (this.#copies.length > 0) await this.close();
     const to = otherSide(from);
     this.from = from;
-    for (const ordinal of ordinals) {
-      const order = copyRequestOf(routeOf(sites, view, from), ordinal);
+    const route = routeOf(sites, view, from);
+    const orders = ordinals.flatMap((ordinal) =>
+      copyRequestsOf(route, [ordinal]).map((order) => ({ order, ordinal })),
+    );
+    for (const { order, ordinal } of orders) {
       if (order.claims.length === 0) continue;
       for (const claim of order.claims) {
         await this.#provide(claim, { site: sites[to], view, to, ordinal });
@@ -166,7 +169,7 @@ export class VolumeTransfer {
     view: MoveView,
     { from, ordinals }: Transfer,
   ): Promise<void> {
-    const orders = ordinals.map((ordinal) => copyRequestOf(routeOf(sites, view, from), ordinal));
+    const orders = copyRequestsOf(routeOf(sites, view, from), ordinals);
     for (const order of orders)
       if (order.claims.length > 0) await this.#options.operations.tryOut(order);
     this.isTriedOut = true;
@@ -248,6 +251,12 @@ export class VolumeTransfer {
   /** Invalidates the final pass, because a member has run at the source since. */
   doubt(): void {
     if (this.state === 'whole') this.state = 'close';
+  }
+
+  /** A pod may run on that side, and change files that the copies rely on. */
+  disturb(side: MoveSide): void {
+    if (side === this.from) this.doubt();
+    else this.drop();
   }
 
   /** Discards the copies without waiting for their helper pods. */

@@ -1,4 +1,4 @@
-// Moves a Helm release with two sets and other workloads there and back, and runs what is printed.
+// Moves a Helm release with two sets and other workloads there and back, with Helm 3 and 4.
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +16,8 @@ const main = shell('trap "exit 0" TERM; while :; do sleep 0.2; done', {
 
 function workload(kind: string, name: string, spec: object, volumes?: object[]) {
   const labels = { app: name };
-  const template = { metadata: { labels }, spec: { containers: [main], volumes } };
+  const versioned = { ...labels, ...(volumes && { release: 'v{{ .Values.release }}' }) };
+  const template = { metadata: { labels: versioned }, spec: { containers: [main], volumes } };
   const all = { selector: { matchLabels: labels }, template, ...spec };
   return { apiVersion: 'apps/v1', kind, metadata: { name }, spec: all };
 }
@@ -36,6 +37,7 @@ const OBJECTS = [
   workload('Deployment', 'web', { replicas: 'WEB' }, [
     { name: 'data', persistentVolumeClaim: { claimName: 'uploads' } },
   ]),
+  { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'spare' }, spec: storage },
   {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
@@ -52,7 +54,7 @@ async function prepare(context: TestContext, helm: string) {
   const text = OBJECTS.map((object) => JSON.stringify(object)).join('\n---\n');
   writeFileSync(join(cwd, 'chart/templates/all.yaml'), text.replace('"WEB"', '{{ .Values.web }} '));
   writeFileSync(join(cwd, 'chart/Chart.yaml'), '{apiVersion: v2, name: shop, version: 1.0.0}');
-  writeFileSync(join(cwd, 'chart/values.yaml'), '{limit: 100, web: 1}');
+  writeFileSync(join(cwd, 'chart/values.yaml'), '{limit: 100, web: 1, release: 1}');
   const servers = ['old', 'next'].map((name) => new TestServer('--detach', '--name', name));
   context.onTestFinished(async () => {
     await Promise.all(servers.map((one) => one.dispose()));
@@ -84,7 +86,7 @@ const commandsIn = (text: string) =>
 
 describeWithPods('ordinal move release/NAME', () => {
   test.for(['helm', 'helm3'])(
-    'brings the whole application there and back with the printed commands of %s',
+    'brings the whole application there and back, and %s upgrades it in both places',
     { timeout: 900_000 },
     async (helm, context) => {
       const { attempt, run } = await prepare(context, helm);
@@ -96,28 +98,32 @@ describeWithPods('ordinal move release/NAME', () => {
         run(
           `kubectl --context ${cluster} get deploy/web cronjob/report -o jsonpath='{.items[0].spec.replicas} {.items[1].spec.suspend}'`,
         );
-      const moveAfter = async (refusals: RegExp[], from: string, to: string) => {
-        const move = `ordinal move release/shop --to next --at-once ${to === 'old' ? '--back' : ''}`;
-        for (const refusal of refusals) {
-          const { stderr } = await attempt(move);
-          expect(stderr).toMatch(refusal);
-          await run(commandsIn(stderr));
-        }
-        const [result = ''] = (await run(move)).split('still has the sets');
-        expect(result).toContain(`primary, replica run at ${to}`);
-        await run(`${commandsIn(result)}\nkubectl --context ${to} rollout status deploy/web`);
+      const move = 'ordinal move release/shop --to next --at-once';
+      const expectAt = async (to: string, from: string, result: string) => {
+        expect(result).toContain(
+          `deployment/web, cronjob/report, pvc/spare, primary, replica run at ${to}`,
+        );
         expect([await others(from), await others(to)]).toEqual(['0 true', '1 false']);
       };
 
-      await run('helm install shop chart --wait --timeout 3m');
+      await run(
+        'helm install shop chart && kubectl rollout status deploy/web sts/primary sts/replica',
+      );
       await inEach('old', 'touch /data/first');
-      await moveAfter([/PVC uploads of deployment\/web/], 'old', 'next');
-      await run('helm upgrade shop chart --kube-context next --set limit=200');
+      await expectAt('next', 'old', await run(move));
+      await run('helm upgrade shop chart --kube-context next --set limit=200,release=2');
+      await run('kubectl --context next rollout status deploy/web');
       await inEach('next', 'mv /data/first /data/second');
-      await moveAfter([/PVC uploads/, /ConfigMap settings differs/], 'next', 'old');
+      const { stderr } = await attempt(`${move} --back`);
+      expect(stderr).toMatch(/ConfigMap settings differs/);
+      await run(commandsIn(stderr));
+      await expectAt('old', 'next', await run(`${move} --back`));
       expect(await inEach('old', 'sh -c "ls /data | grep -v lost; printenv LIMIT"')).toBe(
         'second\n200\n'.repeat(3),
       );
+      expect(
+        await run('kubectl get deploy/web -o jsonpath={.spec.template.metadata.labels.release}'),
+      ).toBe('v2');
       await run('helm upgrade shop chart --set limit=300,web=0');
       expect(await others('old')).toBe('0 false');
     },

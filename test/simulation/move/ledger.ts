@@ -20,6 +20,7 @@ import { isSafe, type CountedFiles } from '../../support/ledger/data-ledger.ts';
 import type { Reality } from '../reality.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
 import type { World } from '../world.ts';
+import { isOfApplication } from './application.ts';
 import { LEADS, PLACE } from './random-mover-set.ts';
 import type { SmallCluster } from './small-cluster.ts';
 
@@ -137,7 +138,9 @@ export class Ledger {
     return this.#options
       .clusters()
       .flatMap((cluster) =>
-        [...cluster.history.objects(pods).values()].map((pod) => ({ cluster, pod })),
+        [...cluster.history.objects(pods).values()]
+          .filter((pod) => !isOfApplication(pod))
+          .map((pod) => ({ cluster, pod })),
       );
   }
 

@@ -3,13 +3,15 @@ import { expect, test } from 'vitest';
 import { runMove, runStruckMove, type MoveBug } from './run-move.ts';
 
 /** In 30213 the old manifest is applied to a source that runs no member any more. */
-const seeds = [1, 2, 3, 4, 6, 7, 30_213];
+const seeds = [1, 2, 3, 6, 7, 30_213];
 /** These draw releases of two and of three sets. */
 const RELEASE_SEEDS = [5, 10, 15, 20];
+/** These draw Deployments, a CronJob and PVCs, with no set, one and two. */
+const APPLICATION_SEEDS = [4, 9, 14];
 /** Draws an OrdinalSet of two members with hooks and a budget. */
 const SWEPT_SEED = 51;
 
-test.each([...seeds, ...RELEASE_SEEDS])(
+test.each([...seeds, ...RELEASE_SEEDS, ...APPLICATION_SEEDS])(
   'seed %i: no write is lost, no ordinal runs twice, budgets hold',
   async (seed) => {
     expect((await runMove(seed)).violation).toBeUndefined();

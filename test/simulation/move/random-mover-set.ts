@@ -26,10 +26,19 @@ export const OF_RELEASE = {
   [HELM_RELEASE_NAMESPACE]: NAMESPACE,
 };
 
-/** Every fifth seed has a release of two or three sets, and the others have one set. */
+/** The release of such a seed also has Deployments, a CronJob and PVCs. */
+export const hasApplication = (seed: number) => seed % 5 === 4;
+
+/**
+ * Every fifth seed has a release of two or three sets, another fifth an application with up to two,
+ * and the others have one set.
+ */
 export function drawSets(seed: number, random: Random): DrawnSet[] {
-  if (seed % 5 !== 0) return [drawSet(random, PLACE.name)];
-  return [PLACE.name, 'replicas', 'watch'].slice(0, seed % 10 === 0 ? 3 : 2).map((name) => {
+  if (seed % 5 !== 0 && !hasApplication(seed)) return [drawSet(random, PLACE.name)];
+  const names = hasApplication(seed)
+    ? [PLACE.name, 'watch'].slice(0, Math.floor(seed / 5) % 3)
+    : [PLACE.name, 'replicas', 'watch'].slice(0, seed % 10 === 0 ? 3 : 2);
+  return names.map((name) => {
     const { set, ...rest } = drawSet(random, name);
     // Sentinels are the first set of their release, whatever their name is.
     const [container] = set.spec!.template.spec!.containers;

@@ -2,27 +2,18 @@
 // commands that are killed, frozen or interrupted at any request, and then resume or turn back.
 import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-schema-compilers.ts';
 import type { Pod } from '../../../src/core/api/generated/types.ts';
-import { semanticEqual } from '../../../src/core/api/meta/json-equal.ts';
 import { nameOf, namespacedName, uidOf } from '../../../src/core/api/meta/object.ts';
-import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
+import { ordinalSets, type AnySet } from '../../../src/core/api/ordinal/any-set.ts';
 import { podNameOf } from '../../../src/core/api/ordinal/members.ts';
-import {
-  MOVE_ANNOTATION,
-  MOVED_FROM,
-  moveRecordOf,
-} from '../../../src/core/api/ordinal/move-record.ts';
-import {
-  podDisruptionBudgets,
-  pods,
-  persistentVolumeClaims,
-  persistentVolumes,
-} from '../../../src/core/api/resources.ts';
+import { MOVE_ANNOTATION, moveRecordOf } from '../../../src/core/api/ordinal/move-record.ts';
+import { podDisruptionBudgets, pods, persistentVolumes } from '../../../src/core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/judge-emptiness.ts';
 import { isUp } from '../../../src/core/workload/plan/working-pods.ts';
+import { discoveryOf } from '../../../src/tools/move/group/discovery.fixture.ts';
 import type { MoveOptions } from '../../../src/tools/move/move-options.ts';
 import { moveRelease, type ReleaseMoveOptions } from '../../../src/tools/move/move-release.ts';
 import { move } from '../../../src/tools/move/move.ts';
@@ -30,12 +21,22 @@ import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { ReleaseParty } from '../../../src/tools/move/release-party.ts';
 import { setClientOf, type MoveCluster } from '../../../src/tools/move/site.ts';
 import { DataLedger } from '../../support/ledger/data-ledger.ts';
-import { Reality } from '../reality.ts';
+import { Reality, type PodProcess } from '../reality.ts';
 import { SimulatedProcess } from '../simulated-process.ts';
 import { World, type Violation } from '../world.ts';
+import { Application, isJobPod } from './application.ts';
+import { blindToMembers, withoutWorkloadPods } from './blind-spots.ts';
+import { checkSetsAtEnd } from './check-end.ts';
 import { Ledger, FOREIGN } from './ledger.ts';
-import { drawSets, LEADS, OF_RELEASE, PLACE, RELEASE, type DrawnSet } from './random-mover-set.ts';
-import { ReleaseReality } from './release-reality.ts';
+import {
+  drawSets,
+  hasApplication,
+  LEADS,
+  PLACE,
+  RELEASE,
+  type DrawnSet,
+} from './random-mover-set.ts';
+import { clusterOf, ReleaseReality } from './release-reality.ts';
 import { SmallCluster } from './small-cluster.ts';
 
 /** Each takes one safety away, from outside. */
@@ -44,6 +45,8 @@ export type MoveBug =
   | 'overlooks-pods'
   | 'overlooks-budgets'
   | 'overlooks-files'
+  | 'overlooks-workloads'
+  | 'has-no-gate'
   | 'decides-alone';
 
 export interface MoveRun {
@@ -67,6 +70,7 @@ interface Strike {
   readonly ofWrites?: boolean;
 }
 
+const DISCOVERY = discoveryOf([ordinalSets]);
 const COMMANDS_MAX = 12;
 const PATIENCE_MS = 600_000;
 
@@ -107,6 +111,7 @@ class Run {
   readonly #random: Random;
   readonly #bug: MoveBug | undefined;
   readonly #drawn: readonly DrawnSet[];
+  readonly #application: Application | undefined;
   /** The names of the members that have pods. */
   readonly #members: readonly string[];
   readonly #clusters: readonly [SmallCluster, SmallCluster];
@@ -129,10 +134,14 @@ class Run {
       running.map((ordinal) => podNameOf(set, ordinal)),
     );
     const keys = this.#members.map((name) => `${PLACE.namespace}/${name}`);
-    const reality = this.#isRelease ? new ReleaseReality(world, keys) : new Reality(world);
+    if (hasApplication(seed)) this.#application = new Application(world, random, this.#drawn);
+    const isAlone = !this.#isRelease || this.#application?.followsSet === true;
+    const movesTogether = (key: string) => !isAlone || !keys.includes(key);
+    const rules = { movesTogether, onStart: (process: PodProcess) => this.#endJobLater(process) };
+    const reality = this.#isRelease ? new ReleaseReality(world, rules) : new Reality(world);
     this.#reality = reality;
     this.#meetsForeignVolume = seed % 4 === 2 && !this.#isRelease;
-    this.#isAtOnce = random.integer(8) === 0 || this.#isRelease;
+    this.#isAtOnce = random.integer(8) === 0 || !isAlone;
     const ledger = new Ledger({ world, reality, random, clusters: () => this.#clusters });
     const pace = { latencyMs: [2, 10, 60][random.integer(3)]!, paceMs: 100 + random.integer(2000) };
     const runInPod = async (pod: Pod, { command }: { command: readonly string[] }) => {
@@ -140,7 +149,15 @@ class Run {
       return { exitCode: 0, output: '' };
     };
     const kinds = new Set(this.#drawn.map(({ set }) => set.kind));
-    const options = { world, reality, random, kinds, runInPod, ...pace };
+    const options = {
+      world,
+      reality,
+      random,
+      kinds,
+      runInPod,
+      hasWorkloads: !!this.#application,
+      ...pace,
+    };
     const [a, b] = ['a', 'b'].map((name) => new SmallCluster({ name, ...options }));
     this.#clusters = [a!, b!];
     this.#ledger = ledger;
@@ -150,8 +167,10 @@ class Run {
   async #begin(): Promise<AnySet[] | undefined> {
     const { world } = this;
     const before = await this.#until(this.#setUp());
-    await world.run(world.elapsedMs + PATIENCE_MS, () => this.#ready().length === this.#count);
+    await world.run(world.elapsedMs + PATIENCE_MS, this.#runsAll);
     await this.#until(this.#elect());
+    // In most seeds, a Job of the CronJob then runs.
+    if (this.#application) await world.run(world.elapsedMs + 60_000 + this.#random.integer(20_000));
     this.#ledger.calls.length = 0;
     await this.#data.record();
     return before;
@@ -203,9 +222,8 @@ class Run {
     await this.#until(this.#command(false, { type, requests: write, ofWrites: true }));
     if (type === 'interrupt') {
       await world.run(world.elapsedMs + PATIENCE_MS, () => this.#living.size === 0);
-      const runsAll = () => this.#ready().length === this.#count;
-      await world.run(world.elapsedMs + PATIENCE_MS, runsAll);
-      if (!runsAll()) world.fail('comesRight', 'members stay down after Ctrl-C');
+      await world.run(world.elapsedMs + PATIENCE_MS, this.#runsAll);
+      if (!this.#runsAll()) world.fail('comesRight', 'members stay down after Ctrl-C');
     }
     await this.#finish(before, isBack);
   }
@@ -217,10 +235,11 @@ class Run {
     if (this.#meetsForeignVolume) await this.#meetForeignVolume();
     this.#ledger.breaksOneIn = 12;
     let isBack = false;
+    const parts = this.#drawn.length + (this.#application ? 2 : 0);
     for (let left = random.integer(COMMANDS_MAX); left > 0 && !world.violation; left--) {
       this.#trouble();
       const type = (['kill', 'kill', 'kill', 'freeze', 'interrupt'] as const)[random.integer(5)]!;
-      const requests = 1 + random.integer([20, 150, 600][random.integer(3)]! * this.#drawn.length);
+      const requests = 1 + random.integer([20, 150, 600][random.integer(3)]! * parts);
       await this.#until(this.#command(isBack, { type, requests }));
       await world.run(world.elapsedMs + random.integer(1500));
       if (random.integer(4) === 0) isBack = !isBack;
@@ -238,7 +257,16 @@ class Run {
   }
 
   get #isRelease(): boolean {
-    return this.#drawn.length > 1;
+    return this.#drawn.length > 1 || this.#application !== undefined;
+  }
+
+  #runsAll = () =>
+    this.#ready().length === this.#count && this.#application?.isUp(this.#clusters) !== false;
+
+  #endJobLater(process: PodProcess): void {
+    if (!isJobPod(process.podKey)) return;
+    const { moods } = this.#clusters.find(({ name }) => name === clusterOf(process))!;
+    this.world.schedule(this.#random.integer(55_000), () => moods.set(process.uid, 'succeeded'));
   }
 
   #ready = () => this.#ledger.members().filter(({ pod }) => pod && isUp(pod));
@@ -264,6 +292,7 @@ class Run {
       if (budget) await a.users.client.resource(podDisruptionBudgets).create(budget);
       sets.push(await setClientOf(this.#siteOf(a), set).create(set));
     }
+    await this.#application?.install(a);
     return sets;
   }
 
@@ -295,6 +324,10 @@ class Run {
 
   /** Somebody applies the old manifest at the source in the middle of the move. */
   async #applyAgain(): Promise<void> {
+    if (this.#application && (this.#count === 0 || this.#random.integer(3) > 0)) {
+      const how = { removesGate: this.#bug === 'has-no-gate' };
+      return await this.#application.upgrade(this.#clusters[this.#random.integer(2)]!, how);
+    }
     const { set } = this.#drawn[this.#isRelease ? this.#random.integer(this.#drawn.length) : 0]!;
     for (const cluster of this.#clusters) {
       const api = setClientOf(this.#siteOf(cluster), set);
@@ -309,7 +342,7 @@ class Run {
 
   /** Now and then a member is not ready for some seconds, just when another is to stop. */
   #ail(): void {
-    const member = this.#ready()[this.#random.integer(3 * this.#count)];
+    const member = this.#ready()[this.#random.integer(3 * this.#count || 1)];
     if (!member) return;
     const { moods } = member.cluster;
     const uid = uidOf(member.pod);
@@ -382,14 +415,19 @@ class Run {
     if (isTroubled && this.#random.integer(3) === 0) link.requestFaults.set('lost-answer', 8);
     const inner = link.transportFor(process);
     const request: typeof inner.request = async (asked) => {
+      const discovered = DISCOVERY.get(asked.path);
+      if (discovered) return discovered;
       const isLook = asked.method === 'GET' && asked.path.endsWith('/pods');
       const readyHere = () =>
         this.#ready().flatMap((one) => (one.cluster === cluster ? nameOf(one.pod) : []));
       const before = isLook ? readyHere() : [];
       const stop = this.#stopIn(asked, seenReady);
-      const answer = await inner.request(this.#bug === 'overlooks-pods' ? blind(asked) : asked);
+      const answer = await inner.request(
+        this.#bug === 'overlooks-pods' ? blindToMembers(asked) : asked,
+      );
       stop?.();
       if (isLook) seenReady.set(cluster.name, [...before, ...readyHere()]);
+      if (this.#bug === 'overlooks-workloads') return withoutWorkloadPods(asked, answer);
       if (this.#bug !== 'overlooks-budgets' || !isLook) return answer;
       return JSON.parse(JSON.stringify(answer).replaceAll('"False"', '"True"')) as typeof answer;
     };
@@ -400,7 +438,8 @@ class Run {
   #stopIn({ body }: TransportRequest, seenReady: Command['seenReady']): (() => void) | undefined {
     const text = (body as Partial<AnySet> | undefined)?.metadata?.annotations?.[MOVE_ANNOTATION];
     const record = text ? moveRecordOf(body as AnySet) : undefined;
-    const [ordinal] = (typeof record === 'object' && record.stopped?.ordinals) || [];
+    const [ordinal] =
+      (typeof record === 'object' && !record.group && record.stopped?.ordinals) || [];
     const name = `${PLACE.name}-${ordinal}`;
     const pod = this.#ready().find((one) => nameOf(one.pod) === name)?.pod;
     // A command can't know what has changed since it last looked.
@@ -431,40 +470,14 @@ class Run {
   }
 
   async #checkEnd(sets: readonly AnySet[], isBack: boolean): Promise<void> {
-    const fail = (text: string) => this.world.fail('comesRight', text);
-    const goal = this.#clusters[isBack ? 0 : 1];
-    for (const before of sets) {
-      const set = await setClientOf(this.#siteOf(goal), before).get(namespacedName(before));
-      if (!semanticEqual(set.spec, before.spec)) fail(`the spec is ${JSON.stringify(set.spec)}`);
-      const marks = Object.keys(set.metadata.annotations ?? {}).filter(
-        (key) => key !== MOVED_FROM && !(key in OF_RELEASE),
-      );
-      if (marks.length > 0) fail(`the set has ${marks.join()}`);
-    }
-    const where = this.#ledger.members().map(({ cluster, pod }) => cluster.name + nameOf(pod));
-    const wanted = this.#members.map((name) => goal.name + name);
-    if (where.toSorted().join() !== wanted.toSorted().join()) fail(`the pods are ${where.join()}`);
-    if (goal.history.objects(pods).size !== this.#reality.processes.size) fail('not all pods run');
-    const call = this.#ledger.calls.find((candidate) => !candidate.startsWith('hand-over'));
-    if (call) this.world.fail('staysMember', `a hook was called: ${call}`);
-    for (const { users } of this.#clusters) {
-      const { items } = await users.client.resource(podDisruptionBudgets).list();
-      if (items.some((budget) => nameOf(budget).endsWith('-move'))) fail('drains are still held');
-      const claims = await users.client.resource(persistentVolumeClaims).list();
-      const owners = claims.items.flatMap(({ metadata }) => metadata.ownerReferences ?? []);
-      if (owners.some(({ kind }) => kind === 'Namespace')) fail('PVCs are still protected');
-    }
+    const [goal, other] = isBack ? this.#clusters : this.#clusters.toReversed();
+    const ends = { world: this.world, ledger: this.#ledger, goal: goal!, other: other! };
+    await checkSetsAtEnd(sets, this.#members, ends);
+    if (this.#application) await this.#application.checkEnd(goal!, other!);
+    else if (goal!.history.objects(pods).size !== this.#reality.processes.size)
+      this.world.fail('comesRight', 'not all pods run');
     this.#ledger.write();
   }
 }
 
 type Watcher = (request: TransportRequest) => TransportRequest;
-
-/** Asks for a pod that is never there. Its placeholder, which would notice the pod, is refused. */
-const blind: Watcher = (request) => {
-  if (request.method === 'POST' && request.path.endsWith('/pods')) {
-    return { ...request, body: { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'invalid' } } };
-  }
-  const isOfPod = request.method === 'GET' && /\/pods\/./.test(request.path);
-  return isOfPod ? { ...request, path: `${request.path}-none` } : request;
-};

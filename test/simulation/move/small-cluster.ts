@@ -25,6 +25,7 @@ export interface SmallClusterOptions {
   readonly reality: Reality;
   readonly random: Random;
   readonly kinds: ReadonlySet<AnySet['kind']>;
+  readonly hasWorkloads: boolean;
   readonly latencyMs: number;
   readonly paceMs: number;
   readonly runInPod: RunInPod;
@@ -52,7 +53,11 @@ export class SmallCluster {
     const parts = { world, history, disk, historyLimit: 10_000 };
     this.server = new SimulatedServer({ ...parts, ...GATES, random: this.#fork() });
     this.users = new Users(world, this.link());
-    this.#manager = this.#run('manager', managerProgram({ world, ...GATES, database: undefined }));
+    const more = options.hasWorkloads ? ['deployment', 'replicaset', 'job', 'cronjob'] : [];
+    this.#manager = this.#run(
+      'manager',
+      managerProgram({ world, ...GATES, database: undefined, more }),
+    );
     this.engine = this.#run('engine', engineProgram(options));
     this.nodes = [0, 1].map((number) => {
       const nodeName = `${name}-node-${number}`;

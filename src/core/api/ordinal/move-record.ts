@@ -6,6 +6,7 @@ import { fnv32 } from '../meta/fnv.ts';
 import { uidOf } from '../meta/object.ts';
 import type { AnySet, AnySetSpec } from './any-set.ts';
 import { claimNames, ordinalsOf, ordinalState } from './members.ts';
+import { GROUP_KIND, isValidGroup, type WorkloadGroup } from './move-group.ts';
 
 /** The annotation with the MoveRecord, on the source ("home") set. */
 export const MOVE_ANNOTATION = 'ordinal.dev/move';
@@ -51,14 +52,22 @@ export type OverriddenFields = Pick<AnySetSpec, (typeof OVERRIDDEN_FIELDS)[numbe
 /** A hash for each field of the spec, except for OVERRIDDEN_FIELDS. */
 export type SpecHashes = Readonly<Record<string, string>>;
 
-/** Several sets of a Helm release that move together. The record of each set has the same. */
+/**
+ * The parts of a Helm release that move together: its sets, and before them the ConfigMap of its
+ * group, if it has one. The record of each has the same.
+ */
 export interface ReleaseMove {
   readonly name: string;
   /** The record of the first set decides where the members of all sets run. */
-  readonly sets: readonly { readonly kind: string; readonly name: string }[];
+  readonly sets: readonly {
+    readonly kind: string;
+    readonly name: string;
+    /** Only after a group: these Sentinels stop before the other sets. */
+    readonly isSentinels?: boolean;
+  }[];
   /** The user has installed the chart in the other cluster, so Helm's history there is kept. */
   readonly isInstalledAtTarget: boolean;
-  /** The first set runs Sentinels, and the others stop only when those are gone. */
+  /** A set runs Sentinels, and the others stop only when those are gone. */
   readonly sentinelsStopFirst: boolean;
 }
 
@@ -99,6 +108,10 @@ export interface MoveRecord {
   /** Data that may have been lost on the way. The command that ends the move reports it. */
   readonly losses?: readonly string[];
   readonly release?: ReleaseMove | undefined;
+  /** In the record of a ConfigMap, whose only member is this group. `shared` has its PVCs. */
+  readonly group?: WorkloadGroup | undefined;
+  /** The Helm release whose other workloads move when this set has arrived. */
+  readonly followedBy?: string | undefined;
 }
 
 export type MoveSide = 'home' | 'away';
@@ -109,13 +122,19 @@ export const annotationOf = (object: Pick<AnySet, 'metadata'> | undefined, key: 
 
 /** The format of a record with a release. Any other record has no number. */
 const RELEASE_FORMAT = 2;
+/** The format if a group decides. Earlier versions would look for its record on a set. */
+const GROUP_FORMAT = 3;
+
+export const hasGroup = (release: ReleaseMove | undefined) => release?.sets[0]?.kind === GROUP_KIND;
+
+const formatOf = (release: ReleaseMove) => (hasGroup(release) ? GROUP_FORMAT : RELEASE_FORMAT);
 
 /**
  * The value of the annotation. With a release the record is nested, so that earlier versions cannot
  * read it. They would restart this set while the others run in the other cluster.
  */
 export function moveRecordText({ release, ...set }: MoveRecord): string {
-  return JSON.stringify(release ? { format: RELEASE_FORMAT, release, set } : set);
+  return JSON.stringify(release ? { format: formatOf(release), release, set } : set);
 }
 
 function parseRecord(text: string): MoveRecord {
@@ -124,7 +143,8 @@ function parseRecord(text: string): MoveRecord {
   const { format, release, set } = stored;
   const names = [release!, ...release!.sets].map(({ name }) => name);
   const isValid = names.length > 1 && names.every((name) => typeof name === 'string');
-  if (format !== RELEASE_FORMAT || !isValid) throw new Error('the record has an unknown format');
+  if (format !== formatOf(release!) || !isValid || (set.group && !isValidGroup(set.group)))
+    throw new Error('the record has an unknown format');
   return { ...set, release };
 }
 

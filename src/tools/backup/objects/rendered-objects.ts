@@ -6,21 +6,25 @@ import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
 
 export interface RenderedRevision {
   readonly objects: readonly KubernetesObject[];
-  /** Helm 4 applies it on the server, where a field that another manager has set is a conflict. */
-  readonly isServerSide: boolean;
+  /** The user's values, and then those of the chart. */
+  readonly values: readonly unknown[];
 }
 
 /** Undefined if the record cannot be decoded. */
 export function renderedRevisionOf(record: KubernetesObject): RenderedRevision | undefined {
   try {
-    const { manifest = '', apply_method: method } = decodeHelmRecord(
-      (record as Secret).data?.['release'] ?? '',
-      { isSecret: record.kind === 'Secret' },
-    );
+    const {
+      manifest = '',
+
+      config,
+      chart,
+    } = decodeHelmRecord((record as Secret).data?.['release'] ?? '', {
+      isSecret: record.kind === 'Secret',
+    });
     const objects = parseAllDocuments(manifest, { uniqueKeys: false })
       .map((document) => document.toJS() as KubernetesObject | null)
       .filter((object): object is KubernetesObject => !!object?.metadata);
-    return { objects, isServerSide: method === 'ssa' };
+    return { objects, values: [config, chart?.values] };
   } catch {
     return undefined;
   }

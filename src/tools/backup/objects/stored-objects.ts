@@ -68,6 +68,8 @@ const BUILT_IN_MARKS: Readonly<Record<string, RegExp>> = {
   // objects are derived from links.
   'ordinal.dev/link': /^/,
   'multicluster.ordinal.dev/imported': /^/,
+  // The state of a move refers to UIDs in its two clusters.
+  'ordinal.dev/move-group': /^/,
 };
 /** These ConfigMaps contain the addresses, certificates or state of one particular cluster. */
 const CLUSTER_CONFIG_MAPS = new Set([

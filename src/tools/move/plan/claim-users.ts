@@ -1,11 +1,11 @@
 // Pods other than the members that use a PVC of the move. The move cannot stop them, so it would
 // miss their writes at the source and overwrite their files at the target.
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
-import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { hasMovedGate } from '../../../core/api/ordinal/move-record.ts';
 import { isMemberOf } from '../../../core/api/ordinal/pod-identity.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import type { SideView } from './view.ts';
 
 /** The label on a move's helper pods and their Jobs that names the set whose volumes they copy. */
 export const COPIES_FOR_LABEL = 'ordinal.dev/copies-for';
@@ -16,11 +16,12 @@ export const COPIES_FOR_LABEL = 'ordinal.dev/copies-for';
  */
 export function otherUserOf(
   claims: readonly string[],
-  { set, pods }: { set: AnySet; pods: readonly Pod[] },
+  { set, pods, group }: Pick<SideView, 'set' | 'pods' | 'group'>,
 ): string | undefined {
   for (const pod of pods) {
     if (isTerminal(pod) || isMemberOf(set, pod) || pod.metadata.labels?.[COPIES_FOR_LABEL])
       continue;
+    if (hasMovedGate(pod.spec) || group?.pods.includes(pod)) continue;
     const claim = [...podReferences(pod).claims].find((name) => claims.includes(name));
     if (claim) return `the pod ${nameOf(pod)} uses the PVC ${claim}`;
   }

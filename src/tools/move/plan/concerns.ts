@@ -132,15 +132,26 @@ function failoverConcern(survey: PreMoveState, settings: MoveSettings): Concern[
   return [warning, asLoss('failover', message, { remedy, summary: 'a failover can lose writes' })];
 }
 
+export interface ConfigComparison extends Pick<
+  PreMoveState,
+  'differences' | 'origin' | 'isReturn'
+> {
+  readonly target: PreMoveState['origin'];
+}
+
 /** Says which Secrets and ConfigMaps differ, and how to copy them. */
-export function configWarning({ differences, origin, target }: PreMoveState): string | undefined {
+export function configWarning({
+  differences,
+  origin,
+  target,
+}: Omit<ConfigComparison, 'isReturn'>): string | undefined {
   if (differences.length === 0) return undefined;
   const lines = copyConfigLines(differences, { from: origin, to: target });
   return `${differenceText(differences, target.name)}, and the move overwrites nothing, so the data may not fit the passwords or settings there. If ${origin.name} has the right content, copy it as follows, and restart the members that have already started there:${lines}`;
 }
 
 /** Before a first move, the user may have prepared other settings in the target on purpose. */
-function configConcern(survey: PreMoveState, settings: MoveSettings): Concern[] {
+export function configConcern(survey: ConfigComparison, settings: MoveSettings): Concern[] {
   const { origin, target, isReturn } = survey;
   const text = configWarning(survey);
   if (!text) return [];

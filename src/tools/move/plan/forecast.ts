@@ -13,6 +13,8 @@ import {
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
+import { groupCopiesOf } from './group/copies.ts';
+import { isCronJob } from './group/workloads.ts';
 import { effectiveSizeOf } from './new-objects.ts';
 import type { SideView } from './view.ts';
 
@@ -45,32 +47,53 @@ const LAST_PASS_SECONDS = 1;
 /** The assumed start time of a pod whose status does not show one. */
 const START_SECONDS = 10;
 
+/** The members of a set, or the workloads and unused PVCs of a group. */
+function rowsOf({ side, record, ordinals }: ForecastFacts) {
+  const { set, group } = side;
+  const claimsOf = (ordinal: number) =>
+    side.claims.filter((claim) => claimNamesOf(set, ordinal, record).includes(nameOf(claim)));
+  if (group) {
+    const bound = claimsOf(0).filter(({ status }) => status?.phase !== 'Pending');
+    return groupCopiesOf(group, bound).map(({ workload, member: { name, pod }, claims }) => {
+      const hasPods = workload !== undefined && !isCronJob(workload);
+      return { name, pod, claims, rests: workload === undefined, hasPods };
+    });
+  }
+  return ordinals.map((ordinal) => {
+    const name = podNameOf(set, ordinal);
+    const pod = side.pods.find((candidate) => nameOf(candidate) === name);
+    return {
+      name,
+      pod,
+      claims: claimsOf(ordinal),
+      rests: isOfflineMember(record, ordinal),
+      hasPods: true,
+    };
+  });
+}
+
 export function forecastOf(facts: ForecastFacts): MemberForecast[] {
   const { side, record, usedBytes, bytesPerSecond } = facts;
   const { set } = side;
   const leader = set.spec?.hooks?.handOver && parsedSelector(record.own.leader?.selector);
-  return facts.ordinals.map((ordinal) => {
-    const names = claimNamesOf(set, ordinal, record);
-    const claims = side.claims.filter((claim) => names.includes(nameOf(claim)));
+  return rowsOf(facts).map(({ name, pod, claims, rests, hasPods }) => {
     const sizes = claims.map(
       (claim) =>
         usedBytes.get(nameOf(claim)) ?? quantityToNumber(parseQuantity(effectiveSizeOf(claim))),
     );
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
-    const pod = side.pods.find((candidate) => nameOf(candidate) === podNameOf(set, ordinal));
     const seconds = claims.length > 0 ? Math.ceil(bytes / bytesPerSecond) + COPY_START_SECONDS : 0;
     const isLate = claims.some(isReadWriteOncePod);
-    const rests = isOfflineMember(record, ordinal);
     const lastSeconds = isLate ? seconds : Math.min(seconds, LAST_PASS_SECONDS);
     return {
-      pod: podNameOf(set, ordinal),
+      pod: name,
       claims: claims.map(nameOf),
       bytes,
       isMeasured: claims.every((claim) => usedBytes.has(nameOf(claim))),
       isAtRest: rests,
       handsOver: !record.isAtOnce && !!leader && !!pod && matches(leader, pod.metadata.labels),
       copySeconds: isLate && !rests ? 0 : seconds,
-      downSeconds: rests ? 0 : lastSeconds + startSecondsOf(pod),
+      downSeconds: rests ? 0 : lastSeconds + (hasPods ? startSecondsOf(pod) : 0),
     };
   });
 }

@@ -2,12 +2,13 @@
 // Afterwards it returns them to their earlier managers. Otherwise the next server-side apply by
 // Helm or Flux would report a conflict.
 import type { ManagedFieldsEntry } from '../../../core/api/generated/types.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OVERRIDDEN_FIELDS } from '../../../core/api/ordinal/move-record.ts';
 
 type Fields = Readonly<Record<string, object | undefined>>;
 
-const HELD_KEYS = new Set(OVERRIDDEN_FIELDS.map((field) => `f:${field}`));
+/** `suspend` is the field of a CronJob, and `replicas` also that of a Deployment. */
+const HELD_KEYS = new Set([...OVERRIDDEN_FIELDS, 'suspend'].map((field) => `f:${field}`));
 
 const keyOf = ({ manager, operation, subresource }: ManagedFieldsEntry) =>
   `${manager} ${operation} ${subresource ?? ''}`;
@@ -20,7 +21,7 @@ const specFields = (entry: ManagedFieldsEntry | undefined, { isHeld }: { isHeld:
   );
 
 /** The managers of the held fields, with only those fields. */
-export function overriddenFieldManagersOf({ metadata }: AnySet): ManagedFieldsEntry[] {
+export function overriddenFieldManagersOf({ metadata }: KubernetesObject): ManagedFieldsEntry[] {
   return (metadata.managedFields ?? []).flatMap((entry) => {
     const held = specFields(entry, { isHeld: true });
     return held.length === 0 ? [] : { ...entry, fieldsV1: { 'f:spec': Object.fromEntries(held) } };
@@ -32,8 +33,8 @@ export function overriddenFieldManagersOf({ metadata }: AnySet): ManagedFieldsEn
  * fields go back to the managers that had them before the move.
  */
 export function ownersAfterMove(
-  set: AnySet,
-  source: AnySet,
+  set: KubernetesObject,
+  source: KubernetesObject,
   heldOwners: readonly ManagedFieldsEntry[],
 ): ManagedFieldsEntry[] {
   const moved = (source.metadata.managedFields ?? []).filter(

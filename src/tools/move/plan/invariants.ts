@@ -3,12 +3,13 @@
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
-import { otherSide } from '../../../core/api/ordinal/move-record.ts';
+import { otherSide, runningOnSide } from '../../../core/api/ordinal/move-record.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
+import { isDown } from './group/workloads.ts';
 import type { SideView, MoveStep, MoveView } from './view.ts';
 
-const hasPod = ({ set, pods }: SideView, ordinal: number) =>
-  pods.some((pod) => nameOf(pod) === podNameOf(set, ordinal));
+const hasPod = ({ set, pods, group }: SideView, ordinal: number) =>
+  group ? !isDown(group) : pods.some((pod) => nameOf(pod) === podNameOf(set, ordinal));
 
 export function assertStepKeepsData(view: MoveView, step: MoveStep): void {
   if (step.type === 'shape') {
@@ -21,6 +22,10 @@ export function assertStepKeepsData(view: MoveView, step: MoveStep): void {
       const isFree = !elsewhere.includes(ordinal) && !hasPod(other, ordinal);
       assert(before.includes(ordinal) || isFree, `member ${ordinal} runs in one cluster only`);
     }
+  }
+  if (step.type === 'change-workloads' && step.action === 'start') {
+    const hasData = runningOnSide(view.record, step.side).length > 0;
+    assert(hasData && !hasPod(view[otherSide(step.side)], 0), 'a group runs in one cluster only');
   }
   if (step.type !== 'copy' && step.type !== 'open-copy' && step.type !== 'give') return;
   assert(step.transfer, 'the step names its members');

@@ -28,6 +28,7 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
 import { budgetsFor, budgetCountsFor, drainBudgetNameOf } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
+import { alignGroup, withPresentScale, waitForGroup } from './group/align.ts';
 import { assertStepKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
 import { hasOverriddenFields, specForRunning } from './shape.ts';
@@ -62,11 +63,12 @@ function chooseStep(view: MoveView, goal: MoveSide | undefined, progress: CopyPr
   if (mayRestart && (goal !== otherSide(from) || mayHaveOutdatedSpec(view, goal))) {
     return { type: 'restart', record: { ...record, stopped: undefined } };
   }
-  const shaping =
-    noteSecondPods(view) ??
-    placeholderInTheWay(view) ??
-    followRecord(view) ??
-    holdNamesOfMovedMembers(view, progress);
+  const shaping = record.group
+    ? alignGroup(view, goal, progress)
+    : (noteSecondPods(view) ??
+      placeholderInTheWay(view) ??
+      followRecord(view) ??
+      holdNamesOfMovedMembers(view, progress));
   if (shaping) return shaping;
   if (!goal) return { type: 'rest' };
   if (stopped) return transferStep(view, { from, ordinals: stopped.ordinals }, progress);
@@ -82,7 +84,7 @@ function chooseStep(view: MoveView, goal: MoveSide | undefined, progress: CopyPr
   const next = goal === 'away' ? left.slice(-1) : left.slice(0, 1);
   const transfer = { from: otherSide(goal), ordinals: record.isAtOnce ? left : next };
   return (
-    refuseSharing(view, transfer) ??
+    refuseSharing(view, transfer, progress) ??
     holdDrains(view) ??
     keepClaims(view, transfer, progress) ??
     prepare(view, transfer, progress)
@@ -91,6 +93,9 @@ function chooseStep(view: MoveView, goal: MoveSide | undefined, progress: CopyPr
 
 const podOf = ({ set, pods }: SideView, ordinal: number) =>
   pods.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
+
+const podsOf = (side: SideView, ordinals: readonly number[]) =>
+  side.group?.pods ?? ordinals.flatMap((ordinal) => podOf(side, ordinal) ?? []);
 
 function isMemberUp(side: SideView, ordinal: number): boolean {
   const pod = podOf(side, ordinal);
@@ -104,8 +109,10 @@ const placeholderOf = ({ set, placeholders }: SideView, ordinal: number) =>
  * Waits until the controller has observed the spec. From then on, it creates no more pods from an
  * older spec.
  */
-const waitForObservedGeneration = ({ set }: SideView) =>
-  isObserved(set) ? undefined : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
+const waitForObservedGeneration = ({ set, group }: SideView) =>
+  group || isObserved(set)
+    ? undefined
+    : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
 
 /** Records duplicate pods before they are stopped, because no evidence remains afterwards. */
 function noteSecondPods(view: MoveView): MoveStep | undefined {
@@ -206,9 +213,14 @@ function holdNames(
   return ordinal === undefined ? undefined : { type: 'create-placeholder', side: from, ordinal };
 }
 
-function refuseSharing(view: MoveView, { ordinals }: Transfer): MoveStep | undefined {
+function refuseSharing(
+  view: MoveView,
+  { from, ordinals }: Transfer,
+  { isGroupUp }: CopyProgress,
+): MoveStep | undefined {
   const claims = ordinals.flatMap((ordinal) => claimNamesOf(view.home.set, ordinal, view.record));
-  const user = otherUserOf(claims, view.home) ?? otherUserOf(claims, view.away);
+  const sides = isGroupUp ? [otherSide(from)] : SIDES;
+  const user = sides.map((side) => otherUserOf(claims, view[side])).find(Boolean);
   if (user === undefined) return undefined;
   const action = 'stop that pod, then run the command again';
   return { type: 'refuse', message: `${user}, which the move has to copy`, action };
@@ -271,7 +283,8 @@ function keepClaims(
 }
 
 function waitForAvailable(view: MoveView, side: MoveSide): MoveStep | undefined {
-  const { set } = view[side];
+  const { set, group } = view[side];
+  if (group) return waitForGroup(group.workloads);
   const running = runningOnSide(view.record, side);
   const late = running.find((ordinal) => !isMemberUp(view[side], ordinal));
   if (late !== undefined) return wait(`pod ${podNameOf(set, late)} is ready`);
@@ -304,7 +317,7 @@ function copyOf(
 function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): MoveStep {
   const { record } = view;
   const { from, ordinals } = transfer;
-  const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
+  const pods = podsOf(view[from], ordinals);
   const pod = !record.isAtOnce && pods[0] && isUp(pods[0]) ? pods[0] : undefined;
   // A member that is unhealthy in the target cluster moves back without waiting, because the other
   // members may be waiting for it.
@@ -337,7 +350,7 @@ function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): Mo
   }
   const nodes = [...new Set(pods.flatMap(({ spec }) => spec?.nodeName ?? []))];
   const stopped = { ordinals: [...ordinals], nodes };
-  return { type: 'stop', record: { ...record, stopped }, transfer };
+  return { type: 'stop', record: { ...withPresentScale(record, view[from]), stopped }, transfer };
 }
 
 /** Returns the `handOver` hook if the pod is the leader and is not the only running member. */
@@ -364,7 +377,7 @@ function waitForAllowedDisruption(
 function transferStep(view: MoveView, transfer: Transfer, progress: CopyProgress): MoveStep {
   const { record } = view;
   const { from, ordinals } = transfer;
-  const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
+  const pods = podsOf(view[from], ordinals);
   const pod = pods.find((candidate) => !isTerminating(candidate)) ?? pods[0];
   if (pod) return podDeletionStep(view, from, pod);
   const silent = view[from].nodes.find(mayStillRunPods);
@@ -372,7 +385,9 @@ function transferStep(view: MoveView, transfer: Transfer, progress: CopyProgress
     waitForObservedGeneration(view[from]) ??
     (silent && wait(`node ${nameOf(silent)} is ready or out of service: its pod may still run`));
   // From here on, no pod can write to the volumes during the final pass.
-  const before = waiting ?? holdNames(view, transfer, progress);
+  const before =
+    waiting ??
+    (record.group ? refuseSharing(view, transfer, progress) : holdNames(view, transfer, progress));
   if (before) return before;
   const claims = claimsOf(view, transfer);
   const copy = copyOf(claims, progress);

@@ -6,7 +6,6 @@ import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/me
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import {
   isDividedSet,
-  isSet,
   isStoppedOrStarting,
   type AnySet,
 } from '../../../core/api/ordinal/any-set.ts';
@@ -30,7 +29,7 @@ import { otherUserOf } from './claim-users.ts';
 import { bondObstacle, separationObstacle } from './concerns.ts';
 import { operatedMoveAdvice } from './operated-recipe.ts';
 import type { MoveSettings, Obstacle, PreMoveState } from './pre-move-state.ts';
-import { workloadsBeside, workloadWordOf } from './release-parts.ts';
+import { releaseMoveCommand, workloadsBeside, workloadWordOf } from './release-parts.ts';
 import { startObstacle } from './target-start.ts';
 import type { SideView } from './view.ts';
 
@@ -53,7 +52,7 @@ export function obstaclesOf(survey: PreMoveState, settings: MoveSettings): Obsta
     ...ofSource(survey),
     ...ofTarget(survey, settings),
     start && [start.message, start.action],
-    ...ofSharing(survey),
+    ...ofSharing(survey, settings),
     ...ofPace(survey, settings),
   ];
   return found.flatMap((obstacle) =>
@@ -157,12 +156,12 @@ function ofTarget(survey: PreMoveState, { storageClass }: MoveSettings): Found[]
   ];
 }
 
-function ofSharing(survey: PreMoveState): Found[] {
+function ofSharing(survey: PreMoveState, { isOfGroup }: MoveSettings): Found[] {
   const { source, target } = survey;
   const { set } = source;
   const record = { own: overriddenFieldsOf(set), shared: sharedClaims(survey) };
   const claims = membersOf(record).flatMap((ordinal) => claimNamesOf(set, ordinal, record));
-  const here = otherUserOf(claims, source);
+  const here = otherUserOf(claims, { set, pods: source.pods.filter((pod) => !isOfGroup?.(pod)) });
   const there = otherUserOf(claims, { set, pods: target.pods });
   return [
     here !== undefined && [
@@ -217,8 +216,9 @@ export function moveWarningsOf(survey: PreMoveState, settings: MoveSettings = {}
   };
   const spareIn = ({ claims }: Pick<SideView, 'claims'>) =>
     claims.map(nameOf).filter((name) => isOfSet(name) && !moving.has(name));
-  const behind = spareIn(source);
-  const outdated = spareIn(target);
+  const spare = spareIn(source);
+  const behind = settings.isOfGroup ? [] : spare;
+  const outdated = spareIn(target).filter((name) => !(settings.isOfGroup && spare.includes(name)));
   const single = source.claims.filter(
     (claim) => moving.has(nameOf(claim)) && isReadWriteOncePod(claim),
   );
@@ -248,12 +248,8 @@ function releaseWarning(survey: PreMoveState, { isOfRelease }: MoveSettings): st
   if (release === undefined) return undefined;
   if (!survey.objects.some(isReleaseRecordOf(set)))
     return `the Helm release ${release} is not stored in this namespace and is not moved`;
-  const others = workloadsBeside(set, survey.workloads).filter(
-    (other) => !(isOfRelease && isSet(other)),
-  );
+  const others = isOfRelease ? [] : workloadsBeside(set, survey.workloads);
   if (others.length === 0) return undefined;
-  const start = isOfRelease
-    ? 'the move ends with the commands that start them there'
-    : '`helm upgrade` then creates them there, without their data';
-  return `the Helm release ${release} moves to ${survey.target.name}, but its other workloads stay behind (${others.map(workloadWordOf).join(', ')}); ${start}`;
+  const { args } = releaseMoveCommand(set, survey.target.moveOptions ?? []);
+  return `the Helm release ${release} moves to ${survey.target.name}, but its other workloads stay behind (${others.map(workloadWordOf).join(', ')}); ${quotedCommand('ordinal', ...args)} takes them along`;
 }

@@ -95,6 +95,8 @@ export interface MoveSettings {
   readonly isResumed?: boolean;
   /** The user has named the Helm release, so none of its sets stays behind. */
   readonly isOfRelease?: boolean;
+  /** A group moves with the set. It stops these pods first, and takes the PVCs of no member. */
+  readonly isOfGroup?: ((pod: Pod) => boolean) | undefined;
 }
 
 export interface Obstacle {

@@ -1,4 +1,5 @@
 // The workloads that belong to the Helm release of a set.
+import { podTemplateOf } from '../../../core/api/core/pod/pod-specs.ts';
 import { helmReleaseOf } from '../../../core/api/meta/helm-release.ts';
 import {
   nameOf,
@@ -8,7 +9,11 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/members.ts';
-import { annotationOf, PLACEHOLDER_FOR_ANNOTATION } from '../../../core/api/ordinal/move-record.ts';
+import {
+  annotationOf,
+  hasMovedGate,
+  PLACEHOLDER_FOR_ANNOTATION,
+} from '../../../core/api/ordinal/move-record.ts';
 import { commandOf } from '../../../core/base/pure/command.ts';
 
 export const isOfSameRelease = (one: KubernetesObject, other: KubernetesObject) =>
@@ -20,19 +25,19 @@ export const isOfSameRelease = (one: KubernetesObject, other: KubernetesObject) 
 export const hasMembers = (set: AnySet) =>
   ordinalsOf(set).length > 0 && annotationOf(set, PLACEHOLDER_FOR_ANNOTATION) === undefined;
 
-/** The other workloads of the set's release, without the sets that have no members. */
+/** The other workloads of the set's release, without empty sets and what has moved. */
 export const workloadsBeside = (set: AnySet, workloads: readonly KubernetesObject[]) =>
   workloads.filter(
     (other) =>
       uidOf(other) !== uidOf(set) &&
       isOfSameRelease(set, other) &&
-      (!isSet(other) || hasMembers(other)),
+      (isSet(other) ? hasMembers(other) : !hasMovedGate(podTemplateOf(other)?.spec)),
   );
 
 /** Such as `deployment/web`. */
 export const workloadWordOf = (workload: KubernetesObject) =>
   `${workload.kind.toLowerCase()}/${nameOf(workload)}`;
 
-/** The command that moves the release of the set. */
-export const releaseMoveCommand = (set: AnySet, options: readonly string[]) =>
+/** The command that moves the release of the workload. */
+export const releaseMoveCommand = (set: KubernetesObject, options: readonly string[]) =>
   commandOf('ordinal', 'move', `release/${helmReleaseOf(set)}`, '-n', namespaceOf(set), ...options);

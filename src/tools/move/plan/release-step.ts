@@ -1,13 +1,16 @@
 // Makes the sets of a Helm release move as one. Each takes the steps of a move with `--at-once`,
 // and this holds back those that decide where members run. The first set stops when all are
-// prepared, and its `give` or `restart` decides for all. The others only follow its record.
+// prepared, and its `give` or `restart` decides for all. The others only follow its record. If the
+// release has a group, that takes the place of the first set.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
+  hasGroup,
   otherSide,
   type MoveRecord,
   type MoveSide,
 } from '../../../core/api/ordinal/move-record.ts';
+import { haveClientsStopped } from './group/align.ts';
 import { nextMoveStep } from './next-step.ts';
 import type { CopyProgress, MoveStep, MoveView } from './view.ts';
 
@@ -24,14 +27,19 @@ export interface Peer {
   readonly record: MoveRecord | undefined;
   /** How far this command has brought it. */
   readonly stage: Stage | undefined;
+  readonly isDown?: boolean | undefined;
 }
 
 /** The first set knows all others, and each of those knows only the first. */
-export type ReleaseView = { readonly followers: readonly Peer[] } | { readonly first: Peer };
+export type ReleaseView =
+  | { readonly followers: readonly Peer[] }
+  | { readonly first: Peer; readonly runningSentinels?: string | undefined };
 
 export interface ReleaseStep {
   readonly step: MoveStep;
   readonly stage?: Stage | undefined;
+  /** Its pods are gone, so that the next part of the release may stop. */
+  readonly isDown?: boolean;
 }
 
 interface Situation {
@@ -51,7 +59,7 @@ const waitFor = (what: string, stage?: Stage): ReleaseStep => ({
   stage,
 });
 
-export const RECOVERY_ADVICE = 'see "Recovering when a cluster is lost" in docs/guides/move.md';
+export const RECOVERY_ADVICE = 'see "Recovering when a cluster is lost" in docs/reference/move.md';
 
 const lostRecord = (name: string): MoveStep => ({
   type: 'refuse',
@@ -61,14 +69,30 @@ const lostRecord = (name: string): MoveStep => ({
 
 const endsMove = (step: MoveStep) => step.type === 'note' && step.record.isEnding === true;
 
-export const nextReleaseStep = (situation: Situation, release: ReleaseView): ReleaseStep =>
-  'first' in release ? follow(situation, release.first) : lead(situation, release.followers);
+export function nextReleaseStep(situation: Situation, release: ReleaseView): ReleaseStep {
+  const { view } = situation;
+  const { record } = view;
+  const isGroupUp = 'first' in release && hasGroup(record.release) && !release.first.isDown;
+  const known = { ...situation, progress: { ...situation.progress, isGroupUp } };
+  const planned = 'first' in release ? follow(known, release) : lead(known, release.followers);
+  if (!record.stopped) return planned;
+  const { group, pods } = view[sideOf(record)];
+  return { ...planned, isDown: group ? haveClientsStopped(group, record) : pods.length === 0 };
+}
+
+type Leadership = Extract<ReleaseView, { first: Peer }>;
 
 /** The stored records keep the members apart. A stage shows that this command has looked too. */
 function lead({ view, goal, progress }: Situation, followers: readonly Peer[]): ReleaseStep {
   const { record } = view;
   const mustRestart = record.stopped && followers.some(({ stage }) => stage === 'outdated');
-  const step = nextMoveStep(view, mustRestart ? undefined : goal, progress);
+  const areSetsUp = followers.some((peer) => peer.record && !peer.isDown);
+  const step = nextMoveStep(view, mustRestart ? undefined : goal, { ...progress, areSetsUp });
+  if (step.type === 'change-workloads' && step.action === 'start') {
+    // A Deployment may mount the PVC of a set, whose copy is final only once that has followed.
+    const late = followers.find((peer) => peer.record && sideOf(peer.record) !== sideOf(record));
+    return late ? waitFor(`${late.name} can start too`) : { step };
+  }
   if (step.type === 'end') {
     const late = followers.find((peer) => peer.record);
     return late ? waitFor(`the move of ${late.name} has ended`) : { step };
@@ -92,7 +116,8 @@ function lead({ view, goal, progress }: Situation, followers: readonly Peer[]): 
   return late ? waitFor(`${late.name} ${state}`, stage) : { step, stage };
 }
 
-function follow(situation: Situation, first: Peer): ReleaseStep {
+function follow(situation: Situation, leadership: Leadership): ReleaseStep {
+  const { first } = leadership;
   const { view, goal, progress } = situation;
   const { record } = view;
   if (record.isEnding) return { step: nextMoveStep(view, goal, progress) };
@@ -100,7 +125,7 @@ function follow(situation: Situation, first: Peer): ReleaseStep {
   if (!first.record && !staysHome(record)) return { step: lostRecord(first.name) };
   if (first.record && sideOf(first.record) !== sideOf(record))
     return { step: catchUp(situation, sideOf(first.record)) };
-  if (first.record?.stopped) return awaitDecision(situation, first);
+  if (first.record?.stopped) return awaitDecision(situation, leadership);
   const isOver = !first.record || first.record.isEnding === true;
   // Without a goal, stopped members restart.
   const step = nextMoveStep(view, record.stopped || isOver ? undefined : goal, progress);
@@ -111,19 +136,29 @@ function follow(situation: Situation, first: Peer): ReleaseStep {
 }
 
 /** The first set has stopped. Its `give` may be on its way, so this set never restarts alone. */
-function awaitDecision({ view, goal, progress }: Situation, first: Peer): ReleaseStep {
+function awaitDecision({ view, goal, progress }: Situation, leadership: Leadership): ReleaseStep {
+  const { first } = leadership;
   const { record } = view;
   if (goal !== otherSide(sideOf(record))) return waitFor(`${first.name} restarts`);
   const step = nextMoveStep(view, goal, progress);
   if (step.type === 'restart') return waitFor(`${first.name} restarts`, 'outdated');
-  // A Sentinel that still runs could promote a replica that lacks the primary's last writes.
-  if (step.type === 'stop' && record.release?.sentinelsStopFirst && first.stage !== 'copied')
-    return waitFor(`the Sentinels of ${first.name} have stopped`);
+  const earlier = step.type === 'stop' && stopsEarlier(record, leadership);
+  if (earlier) return waitFor(`${earlier} have stopped`);
   const isMarked = record.stopped?.isCopied === true;
   if (step.type !== 'give')
     return { step: isMarked && spoilsCopy(view, step) ? markCopied(record, false) : step };
   if (!isMarked) return { step: markCopied(record, true) };
   return waitFor('all sets of the release have their last changes copied', 'copied');
+}
+
+/** A Sentinel that still runs could promote a replica that lacks the primary's last writes. */
+function stopsEarlier({ release }: MoveRecord, { first, runningSentinels }: Leadership) {
+  if (!hasGroup(release))
+    return (
+      release?.sentinelsStopFirst && first.stage !== 'copied' && `the Sentinels of ${first.name}`
+    );
+  if (!first.isDown) return 'the Deployments and Jobs of the release';
+  return runningSentinels && `the Sentinels of ${runningSentinels}`;
 }
 
 /**

@@ -23,12 +23,12 @@ const sortedKeys = (_key: string, value: unknown) =>
     ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
     : value;
 
+export const hashOf = (value: unknown) => fnv32(JSON.stringify(value, sortedKeys)).toString(16);
+
 export function specHashesOf({ spec }: AnySet): SpecHashes {
   const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const fields = Object.entries(spec ?? {}).filter(([field]) => !isHeld(field));
-  return Object.fromEntries(
-    fields.map(([field, value]) => [field, fnv32(JSON.stringify(value, sortedKeys)).toString(16)]),
-  );
+  return Object.fromEntries(fields.map(([field, value]) => [field, hashOf(value)]));
 }
 
 /**

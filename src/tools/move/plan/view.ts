@@ -1,9 +1,13 @@
 // What a move sees of both clusters, and the steps that it can take.
 import type {
+  CronJob,
+  Deployment,
+  Job,
   Node,
   PersistentVolumeClaim,
   Pod,
   PodDisruptionBudget,
+  ReplicaSet,
 } from '../../../core/api/generated/types.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import type {
@@ -12,10 +16,22 @@ import type {
   MoveSide,
 } from '../../../core/api/ordinal/move-record.ts';
 
+export type Workload = Deployment | CronJob;
+
+/** The Deployments and CronJobs of a group in one cluster, and what they have created. */
+export interface GroupView {
+  readonly workloads: readonly Workload[];
+  readonly replicaSets: readonly ReplicaSet[];
+  readonly jobs: readonly Job[];
+  /** Those of their pods that run, or may yet run. */
+  readonly pods: readonly Pod[];
+}
+
 /** One cluster's objects in the set's namespace. */
 export interface SideView {
-  /** The set, which is read before its pods. */
+  /** The set, which is read before its pods, or the ConfigMap that stands for a group. */
   readonly set: AnySet;
+  readonly group?: GroupView;
   /** While members are stopped, only their pods are listed. */
   readonly pods: readonly Pod[];
   /** The placeholder pods, which `pods` excludes. */
@@ -49,6 +65,14 @@ export interface CopyProgress {
   readonly refusedPlaceholders?: readonly number[];
   /** Other sets of the release have left, so stopped members cannot restart where they were. */
   readonly isDecided?: boolean;
+  /** The ID of this command. */
+  readonly mover?: string;
+  /** The objects that wait for the decision have been created at the target. */
+  readonly hasBroughtRest?: boolean;
+  /** For a group: a set of its release has not stopped yet. */
+  readonly areSetsUp?: boolean;
+  /** For a set: the group of its release has yet to stop, and its pods may use the set's PVCs. */
+  readonly isGroupUp?: boolean;
 }
 
 /** The members in transit. */
@@ -57,8 +81,20 @@ export interface Transfer {
   readonly ordinals: readonly number[];
 }
 
+export interface WorkloadStep {
+  type: 'change-workloads';
+  side: MoveSide;
+  /** `replace` copies the spec of the other side, and `renew` creates a CronJob again. */
+  action: 'mark' | 'stop' | 'start' | 'create' | 'replace' | 'renew';
+  /** As they are on that side, except for `create`, which has those of the other. */
+  workloads: readonly Workload[];
+}
+
 export type MoveStep =
-  | { type: 'wait'; what: string; isForOtherSets?: boolean }
+  /** With `busy`, a pod of a group may write to the volumes on that side. */
+  | { type: 'wait'; what: string; isForOtherSets?: boolean; busy?: MoveSide }
+  | WorkloadStep
+  | { type: 'bring-rest' }
   | { type: 'refuse'; message: string; action: string; side?: MoveSide }
   | { type: 'shape'; side: MoveSide; shape: OverriddenFields; warning?: string | undefined }
   | { type: 'create-placeholder'; side: MoveSide; ordinal: number }

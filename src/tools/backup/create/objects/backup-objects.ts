@@ -70,7 +70,8 @@ export async function backupObjects(
   const select = (objects: KubernetesObject[]) =>
     named ? subjectObjects(objects, named) : objects;
   const allSets = select(candidates).filter(isSet);
-  const moved = allSets.flatMap((set) => {
+  const workloads = select(candidates).filter((one) => isSet(one) || isMovable(one));
+  const moved = workloads.flatMap((set) => {
     const obstacle = moveObstacle(set);
     return obstacle ? { set, ...obstacle } : [];
   });
@@ -81,7 +82,7 @@ export async function backupObjects(
   }
   const tooLarge = oversizedLeftOut(oversized, named);
   const isMoved = (object: KubernetesObject) =>
-    moved.some(({ set }) => set === object || isClaimOf(set, object));
+    moved.some(({ set }) => set === object || usesClaim(set, object));
   const sets = allSets.filter((set) => !isMoved(set));
   const rollouts = await readRollouts(cluster.client, sets);
   const objects = select([...candidates, ...rollouts.objects]).filter((object) => !isMoved(object));
@@ -188,7 +189,20 @@ function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
 const isClaimOf = (set: AnySet, object: KubernetesObject) =>
   isClaim(object) && namespaceOf(object) === namespaceOf(set) && isMemberClaim(object, set);
 
-export function moveObstacle(set: AnySet): { reason: string; action: string } | undefined {
+const isMovable = (object: KubernetesObject) =>
+  ['apps/Deployment', 'batch/CronJob'].includes(groupKindOf(object));
+
+function usesClaim(workload: KubernetesObject, object: KubernetesObject): boolean {
+  if (isSet(workload)) return isClaimOf(workload, object);
+  const isNear = isClaim(object) && namespaceOf(object) === namespaceOf(workload);
+  return (
+    isNear && namedPodTemplatesOf(workload).some(([, one]) => namedClaims(one).has(nameOf(object)))
+  );
+}
+
+export function moveObstacle(
+  set: KubernetesObject,
+): { reason: string; action: string } | undefined {
   const { annotations = {} } = set.metadata;
   if (MOVE in annotations || MOVER in annotations) {
     return {

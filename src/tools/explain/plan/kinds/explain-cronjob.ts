@@ -16,8 +16,11 @@ import {
 import { CONTROLLER_REACTION_TIMEOUT_MS } from '../sets/controller-silence.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainJob } from './explain-job.ts';
+import { explainStoppedByMove, explainWorkloadMove } from './explain-moved-workload.ts';
 
 export function explainCronJob(cronJob: CronJob, facts: ClusterFacts): DerivedExplanation {
+  const stopped = explainStoppedByMove(cronJob);
+  if (stopped) return stopped;
   const jobs = (facts.jobs ?? [])
     .filter((job) => isControlledBy(job, cronJob))
     .toSorted((left, right) => (createdAt(left) < createdAt(right) ? 1 : -1));
@@ -39,7 +42,7 @@ export function explainCronJob(cronJob: CronJob, facts: ClusterFacts): DerivedEx
     nextMs === undefined ? '' : `, the next is due at ${formatTime(facts.nowMs + nextMs)}`;
   return buildExplanation(cronJob, {
     summary: `${active.length > 0 ? `${active.length} running, ` : ''}${last}${next}`,
-    waits,
+    waits: [explainWorkloadMove(cronJob) ?? [], waits].flat(),
     works: cronJob.spec?.suspend === true || (lastEnded !== undefined && !hasFailed),
   });
 }

@@ -15,8 +15,11 @@ import {
   explainUnobservedSpec,
   explainPodsToBeCreated,
 } from './explain-controller.ts';
+import { explainStoppedByMove, explainWorkloadMove } from './explain-moved-workload.ts';
 
 export function explainDeployment(deployment: Deployment, facts: ClusterFacts): DerivedExplanation {
+  const stopped = explainStoppedByMove(deployment);
+  if (stopped) return stopped;
   const { metadata, spec, status = {} } = deployment;
   const wanted = spec?.replicas ?? 1;
   // Evicted pods remain only for inspection, and have been replaced.
@@ -37,7 +40,7 @@ export function explainDeployment(deployment: Deployment, facts: ClusterFacts): 
   }
   return buildExplanation(deployment, {
     summary: `${ready} of ${wanted} ready${updated < replicas ? `, ${updated} of ${wanted} updated` : ''}`,
-    waits,
+    waits: [explainWorkloadMove(deployment) ?? [], waits].flat(),
     works: ready > 0 || wanted === 0,
     notes: notesOnDataOutside(pods, facts),
   });

@@ -32,6 +32,7 @@ import {
 } from '../reason.ts';
 import { explainMove } from '../sets/explain-move.ts';
 import { explainDeletion } from './explain-controller.ts';
+import { explainWorkloadMove } from './explain-moved-workload.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -111,8 +112,8 @@ function explainNoPod(service: Service, facts: ClusterFacts): Reason {
   const nothing = `its selector ${labelText(selector)} matches no pod`;
   if (maker) {
     const name = `${maker.kind.toLowerCase()}/${nameOf(maker)}`;
-    // A move scales a set to 0, and its members must not start here again.
-    const move = isSet(maker) ? explainMove(maker) : undefined;
+    // A move scales a workload to 0, and its pods must not start here again.
+    const move = isSet(maker) ? explainMove(maker) : explainWorkloadMove(maker);
     if (move) return { ...move, message: `${nothing}: for ${name}, ${move.message}` };
     const isAtRest = maker.spec?.replicas === 0;
     return makeReason('NoPodYet', {

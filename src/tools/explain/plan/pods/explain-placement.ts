@@ -53,7 +53,7 @@ export function explainPlacement(pod: Pod, facts: ClusterFacts): Reason[] {
         message: `the pod cannot be scheduled until its scheduling gates are removed: ${names}`,
         since: pod.metadata.creationTimestamp,
         opens: hasMovedGate(pod.spec)
-          ? 'do not remove the gate: the set has moved to another cluster'
+          ? 'do not remove the gate: its workload has moved to another cluster'
           : 'the controller or user that set the gates has to remove them',
       }),
     ];

@@ -20,7 +20,7 @@ export function explainMove(set: AnySet): Reason | undefined {
   if (record === 'unreadable') {
     return makeReason('MoveDamaged', {
       message: `a move was begun, but its annotation ${MOVE_ANNOTATION} cannot be read`,
-      opens: 'repair the annotation as docs/guides/move.md describes:',
+      opens: 'repair the annotation as docs/reference/move.md describes:',
       commands: [kubectl('get', set, '-o', 'yaml')],
     });
   }
@@ -43,7 +43,8 @@ export function explainMove(set: AnySet): Reason | undefined {
 }
 
 /** A set that moves with its Helm release cannot be resumed alone. */
-function subjectOf(set: AnySet, { release }: MoveRecord): string[] {
+function subjectOf(set: AnySet, { release, followedBy }: MoveRecord): string[] {
+  if (followedBy) return [`release/${followedBy}`, '-n', namespaceOf(set)];
   if (!release) return [...objectArguments(set)];
   return [`release/${release.name}`, '-n', namespaceOf(set), '--at-once'];
 }
