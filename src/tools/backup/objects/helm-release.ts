@@ -34,8 +34,11 @@ export function renderedKinds(records: readonly KubernetesObject[]): Set<string>
   }
 }
 
+/** A template may also render JSON, or YAML on one line. */
 const kindsIn = (manifest: string) =>
-  [...manifest.matchAll(/^\s*(?:- )?"?kind"?: *["']?(\w+)/gm)].map(([, kind = '']) => kind);
+  [...manifest.matchAll(/(?:^|[{,])\s*(?:- )?"?kind"?: *["']?(\w+)/gm)].map(
+    ([, kind = '']) => kind,
+  );
 
 export const revisionOfRecord = ({ metadata }: KubernetesObject) =>
   Number(metadata.labels?.['version']);
