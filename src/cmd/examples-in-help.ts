@@ -97,6 +97,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'ordinal restore /mnt/backups sts/web -n prod --new-namespace staging --in-place',
     'ordinal restore --abort sts/web',
   ],
+  expand: [
+    'ordinal expand sts/db 20Gi',
+    'ordinal expand sts/db 5Gi --volume wal --dry-run',
+    'ordinal expand pvc/uploads 100Gi -n shop',
+  ],
   reassign: [
     'ordinal reassign pvc/data --to data-db-0',
     'ordinal reassign pv/pvc-4f1c --to data-db-0',

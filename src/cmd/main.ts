@@ -20,6 +20,7 @@ import { drainCommand } from './commands/drain.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { exampleCommand } from './commands/example.ts';
 import { execCommand } from './commands/exec.ts';
+import { expandCommand } from './commands/expand.ts';
 import { getCommand } from './commands/get.ts';
 import { guardCommand } from './commands/guard.ts';
 import { healCommand } from './commands/heal.ts';
@@ -95,6 +96,7 @@ export function visibleCommands(host?: ProgramHost): Command[] {
     'Keep data safe:': [
       backupCommand,
       restoreCommand,
+      expandCommand,
       reassignCommand,
       () => auditCommand(host),
       () => lintCommand(host),

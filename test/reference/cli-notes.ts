@@ -15,6 +15,7 @@ const see = (title: string, page: string) => `See [${title}](../guides/${page}).
 export const NOTES: Readonly<Record<string, string>> = {
   check: see('Checking that your data survives', 'check.md'),
   lint: see('Finding dangerous upgrades', 'lint.md'),
+  expand: see('Expanding a volume', 'volumes.md#expanding-a-volume'),
   reassign: see('Upgrading safely', 'lint.md#upgrading-safely'),
   up:
     'The feature gates are `MaxUnavailableStatefulSet`, `ContainerStopSignals`, ' +

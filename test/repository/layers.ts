@@ -142,6 +142,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...tools('backup', 'catalog', 'members', 'databases', 'stops', 'owners'),
   ],
   'tools/reassign': [...CLIENT, 'tools/owners'],
+  'tools/expand': [...WORKLOAD, ...tools('owners', 'backup/plan')],
   'tools/lint': [...core('base', 'api'), 'cluster/apiserver', ...tools('catalog', 'owners/plan')],
   'tools/lint/render': LINT_INPUT,
   'tools/lint/repository': [...LINT_INPUT, ...cluster('host/directory', 'node/image/registry')],
@@ -155,7 +156,8 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'core/shell',
     'statefulset/controller',
     ...cluster('controllers', 'net/policy/plan'),
-    ...tools('catalog', 'members/plan', 'owners/plan', 'stops', 'backup/plan', 'backup/unfinished'),
+    ...tools('catalog', 'members/plan', 'stops', 'backup/plan', 'backup/unfinished'),
+    ...tools('expand/plan', 'owners'),
   ],
   'tools/apply': [
     ...WORKLOAD,
@@ -173,7 +175,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...WORKLOAD,
     'core/shell',
     'statefulset',
-    ...tools('apply', 'audit', 'explain', 'lesson', 'objects'),
+    ...tools('apply', 'audit', 'expand/plan', 'explain', 'lesson', 'objects'),
   ],
   'tools/check': [
     ...WORKLOAD,

@@ -9,7 +9,7 @@ const KUBECTL_VERBS =
   'annotate|apply|auth|cordon|cp|create|debug|delete|describe|drain|edit|events|exec|expose|get|label|logs|patch|port-forward|replace|rollout|run|scale|set|taint|top|uncordon|wait';
 const HELM_VERBS = 'get|history|install|list|rollback|status|uninstall|upgrade';
 const ORDINAL_VERBS =
-  'adopt|apply|audit|backup(?! (?:list|files|extract|release|prune))|break|delete|df|exec|get|heal|link|move|plan|reassign|restore|rollout|scale|uninstall|watch|why';
+  'adopt|apply|audit|backup(?! (?:list|files|extract|release|prune))|break|delete|df|exec|expand|get|heal|link|move|plan|reassign|restore|rollout|scale|uninstall|watch|why';
 /** What tells a command from its mere name: a variable, an object, a placeholder or a namespace. */
 const OPERAND = String.raw`(?: [\w=,.-]+){0,3}? (?:\S*\$\{|[\w.]+/|[A-Z]{4,}\b|-[nAfl]\b|--all)`;
 

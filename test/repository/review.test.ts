@@ -42,6 +42,7 @@ const WITH_REASON: Readonly<Record<string, string>> = {
   'src/tools/dashboard/actions/capture-commands.ts':
     'it runs only `restore --dry-run` and `backup list`',
   'src/tools/dashboard/topics/plan-topic.ts': 'it sends only dry runs',
+  'src/tools/expand/': 'it changes only sizes, and recreates a set without its pods and PVCs',
   'src/tools/lesson/': 'it changes only the objects of the lesson',
   'src/tools/move/': 'a move retains all PVCs, and refuses to stop a pod whose PVC is terminating',
   'src/tools/owners/': 'it refuses to suspend a set whose scale-down would delete PVCs',

@@ -3,6 +3,7 @@ import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { obtainConsent, type ConsentWording } from '../../core/base/consent.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { quoted } from '../../core/base/pure/command.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ClusterOptions, OpenCluster } from '../../core/client/open-cluster.ts';
 import type { ManifestFile } from '../../core/user-files/read-manifests.ts';
@@ -17,6 +18,7 @@ import {
 } from '../../tools/apply/review.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { kindAndNameOf } from '../../tools/lint/plan/object-names.ts';
+import { expandCommandsFor } from '../../tools/owners/plan/expand-command.ts';
 import { contextText } from '../chosen-cluster.ts';
 import { userConfirmation } from '../confirm.ts';
 import { forecastOperatorObjects } from '../explain/foresee.ts';
@@ -106,6 +108,14 @@ const WORDING: ConsentWording = {
 };
 
 function actionFor(refused: ApplyReview['refused']): string {
+  const expansions = refused.map(({ manifest, forecast: { fields, immutable = [], namespace } }) =>
+    expandCommandsFor(
+      { ...manifest, metadata: { ...manifest.metadata, namespace } },
+      fields.filter(({ field }) => immutable.includes(field)),
+    ),
+  );
+  if (expansions.every((commands) => commands.length > 0))
+    return `first run ${quoted(...expansions.flat())}, and then the same command again`;
   if (refused.some(({ forecast }) => forecast.wayAround?.length))
     return '`ordinal plan` with the same files prints the steps that make this change';
   const stopsStatefulSet = refused.some(

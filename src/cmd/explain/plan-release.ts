@@ -161,12 +161,14 @@ async function wasAppliedOnServer({ client, namespace }: OpenCluster, release: s
 /** Refers to the findings whose commands the forecast assumes. Without any, a refusal is final. */
 function withStepsOf(findings: readonly Finding[], one: Forecast): Forecast {
   const { rollout, wayAround = [], ...rest } = one;
-  if (!rollout) return one;
+  // The findings have the steps for an object that is no set.
+  if (!rollout) return one.object.startsWith('PersistentVolumeClaim/') ? rest : one;
   const [kind = '', name = ''] = one.object.split('/');
   const set = { apiVersion: '', kind, metadata: { name, namespace: one.namespace ?? '' } };
   const deleting = findings.filter(({ steps }) => {
     const commands = steps.flatMap((step) => step.commands ?? []);
-    return effectOnSet(commands, set).deletesSet;
+    const { deletesSet, expandsSet } = effectOnSet(commands, set);
+    return deletesSet || expandsSet;
   });
   if (deleting.length === 0) return one.change === 'refused' ? { ...rest, wayAround: [] } : one;
   const rules = [...new Set(deleting.map(({ rule }) => rule))].join(' and ');

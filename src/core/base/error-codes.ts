@@ -441,6 +441,16 @@ export const ERRORS_BY_TOPIC = {
       remedy:
         'Fix the cause in the message, such as Pod Security admission, a quota or an image that cannot be pulled.',
     },
+    ORD_EXPAND_REFUSED: {
+      cause:
+        'The volumes cannot get this size, for example because of their StorageClass or a quota. Nothing was changed.',
+      remedy: 'Follow the steps in the message.',
+    },
+    ORD_EXPAND_UNFINISHED: {
+      cause:
+        'A volume has not grown yet, or the claim template of the set does not have the new size.',
+      remedy: 'Follow the steps in the message, and run the same command again.',
+    },
     ORD_REASSIGN: {
       cause:
         'A volume cannot be given to another PVC: the old PVC is missing, unbound or in use, the new name is taken, or a wait timed out.',

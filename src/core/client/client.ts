@@ -34,6 +34,8 @@ export interface WatchSelection extends ListSelection {
 export interface WriteOptions {
   dryRun?: boolean;
   fieldManager?: string;
+  /** `Strict` rejects a field that the server does not know, instead of dropping it. */
+  fieldValidation?: 'Strict';
   /** With `apply`: take over the fields of other managers. */
   force?: boolean;
   signal?: AbortSignal;

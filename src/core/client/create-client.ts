@@ -99,7 +99,7 @@ function createResourceClient<T extends KubernetesObject>(
     delete: (name, options) =>
       send<T | Status>({ method: 'DELETE', path: path(name), ...deletion(options) }),
     deleteCollection: async (selection, options) => {
-      const request = { ...selected(resource, selection), ...deletion(options) };
+      const request = { ...deletion(options), ...selected(resource, selection) };
       await send<object>({ method: 'DELETE', ...request });
     },
     createSubresource: (name, body) => send<object>({ method: 'POST', path: path(name), body }),
@@ -133,17 +133,18 @@ function typed<T extends KubernetesObject>(
 }
 
 function written(options: WriteOptions = {}): Pick<TransportRequest, 'query' | 'signal'> {
-  const { dryRun, fieldManager, force, signal } = options;
+  const { dryRun, fieldManager, fieldValidation, force, signal } = options;
   return {
-    query: query({ dryRun: dryRun ? 'All' : undefined, fieldManager, force }),
+    query: query({ dryRun: dryRun ? 'All' : undefined, fieldManager, fieldValidation, force }),
     ...abortable(signal),
   };
 }
 
-/** Omits the body if no option is set. */
-function deletion(options: DeleteOptions = {}): { body?: DeleteOptions } {
+/** Omits the body if no option is set. A dry run is in the query too, as for other writes. */
+function deletion(options: DeleteOptions = {}): Pick<TransportRequest, 'body' | 'query'> {
   const said = Object.values(options).some((value) => value !== undefined);
-  return said ? { body: { kind: 'DeleteOptions', apiVersion: 'v1', ...options } } : {};
+  const body = { kind: 'DeleteOptions', apiVersion: 'v1', ...options };
+  return said ? { body, ...(options.dryRun?.length && { query: { dryRun: 'All' } }) } : {};
 }
 
 function query(

@@ -74,7 +74,7 @@ export function clusterArguments(
 
 /** Our commands that take `--kubeconfig` and `--context` to select a cluster. */
 const REACHES_CLUSTER =
-  /^(adopt|apply|audit|backup(?! (list|files|extract|release|prune)( |$))|break|delete|df|exec|get|heal|link|logs (?:-l|[^-]\S*)|mend|move|plan|reassign|restore|rollout|scale|ui|uninstall|watch|why)( |$)/;
+  /^(adopt|apply|audit|backup(?! (list|files|extract|release|prune)( |$))|break|delete|df|exec|expand|get|heal|link|logs (?:-l|[^-]\S*)|mend|move|plan|reassign|restore|rollout|scale|ui|uninstall|watch|why)( |$)/;
 
 /** A command about another cluster names that itself, and keeps it. */
 function inCluster(command: Command, { kubeconfig, context }: WriterOptions): Command {

@@ -27,6 +27,7 @@ import { immutableChanges } from './plan/forecast/workarounds.ts';
 import type { Step } from './plan/reason.ts';
 import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
 import { readClusterFacts, readMemberFacts } from './read-facts.ts';
+import { stepsToOtherClass } from './steps-to-other-class.ts';
 import {
   asRecreated,
   locateManifest,
@@ -249,6 +250,10 @@ async function forecastEffects(
   if (foreseen) return { ...known, ...foreseen, ...(foreseen.refusal && { change: 'refused' }) };
   const kindOfSet = setKindOf(placed);
   if (namespace === undefined) return known;
+  if (live?.kind === 'PersistentVolumeClaim' && refusal !== undefined) {
+    const steps = await stepsToOtherClass(client, live, changes);
+    return steps.length > 0 ? { ...known, wayAround: steps.map(write) } : known;
+  }
   if (!kindOfSet) {
     const losses = live && isTaken ? await notesOnClaims(client, live, changes) : [];
     const isBudget = isTaken && placed.kind === 'PodDisruptionBudget';

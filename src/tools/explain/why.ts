@@ -17,6 +17,7 @@ import { KindFinder } from '../../core/client/kind-finder.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { restoreAffects } from '../backup/plan/unfinished-restore.ts';
 import { readUnfinishedRestores } from '../backup/unfinished/read-unfinished.ts';
+import { explainExpansions } from './explain-expansions.ts';
 import {
   EXPLAINED_KINDS,
   explainNamespace,
@@ -65,28 +66,38 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
   const write = options.writeStep ?? writeStep;
   const owners = kind ? [] : await readOwners(client, facts.sets ?? []);
   const ofOwners = owners.map((owner) => explainCustom(owner, facts)).filter(hasProblem);
+  const isOfSets = !custom && (kind ?? 'StatefulSet') === 'StatefulSet';
+  const expansions = isOfSets ? await explainExpansions(question, facts) : [];
+  // The set that was asked for may exist only in the record of its expansion.
+  const isAbsent = question.name !== undefined && expansions[0]?.severity === 'down';
   const asked = custom
     ? await explainCustoms(client, { ...custom, namespace }, facts)
-    : explainAsked(options, facts);
+    : isAbsent
+      ? []
+      : explainAsked(options, facts);
   const restores = (
     facts.claims ? await readUnfinishedRestores(client, { ...facts, claims: facts.claims }) : []
   ).filter((restore) => question.name === undefined || restoreAffects(restore, question.name));
   const ofNamespaces = kind ? [] : await explainNamespaces(client, namespace);
-  return [...ofNamespaces, ...ofOwners, ...asked, ...restores.map(explainRestore)].map(
-    (explanation) => {
-      const {
-        object: name,
-        namespace: place,
-        severity,
-        summary,
-        waits,
-        members,
-        notes,
-      } = explanation;
-      const told = { object: name, namespace: place, severity, summary, waits, members, unread };
-      return writeExplanation(notes ? { ...told, notes } : told, write);
-    },
-  );
+  return [
+    ...ofNamespaces,
+    ...ofOwners,
+    ...asked,
+    ...expansions,
+    ...restores.map(explainRestore),
+  ].map((explanation) => {
+    const {
+      object: name,
+      namespace: place,
+      severity,
+      summary,
+      waits,
+      members,
+      notes,
+    } = explanation;
+    const told = { object: name, namespace: place, severity, summary, waits, members, unread };
+    return writeExplanation(notes ? { ...told, notes } : told, write);
+  });
 }
 
 /** Those that are terminating. Many users may not read namespaces, so a refusal is not reported. */

@@ -336,7 +336,7 @@ const fixedFields = {
     refused: 'The cluster rejected the change to volumeClaimTemplates.',
     claimAsks: 'It accepted the same change for a single PVC.',
   },
-  moral: 'Some fields of a StatefulSet are immutable. To get more space, expand each PVC.',
+  moral: 'Some fields of a StatefulSet are immutable. To get more space, use `ordinal expand`.',
 } as const satisfies Experiment;
 
 const claimsRemain = {

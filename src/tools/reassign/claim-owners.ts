@@ -1,20 +1,14 @@
 // Suspends the owners of the old PVC. Flux, Argo CD or an operator would otherwise recreate that
 // PVC empty and start the application on it. They stay suspended until their source names the new
 // PVC.
-import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
-import type { PersistentVolumeClaim, StatefulSet } from '../../core/api/generated/types.ts';
-import { type KubernetesObject } from '../../core/api/meta/object.ts';
-import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
-import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
-import { isClaimOfSet } from '../../core/api/ordinal/members.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { deployments, statefulSets } from '../../core/api/resources.ts';
+import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { type Warn } from '../../core/base/pure/warning.ts';
 import type { Client } from '../../core/client/client.ts';
-import { listAll } from '../../core/client/list-all.ts';
 import { findOwners } from '../owners/find-owners.ts';
+import { listScalable } from '../owners/list-scalable.ts';
 import { fluxParentWarnings } from '../owners/plan/flux-parents.ts';
+import { usesClaim } from '../owners/plan/other-class.ts';
 import {
   canSuspend,
   isSuspended,
@@ -32,8 +26,6 @@ export interface OwnerOptions {
   readonly warn?: Warn;
 }
 
-const KINDS: readonly ResourceDefinition[] = [deployments, statefulSets, ordinalSets];
-
 /**
  * Suspends the owners that the labels and annotations of `claim` point to, and those of its
  * workloads. Throws OrdinalError `ORD_OWNER`.
@@ -43,12 +35,7 @@ export async function suspendClaimOwners(
   { namespace, from, to }: ReassignRequest,
   { client, suspend, warn = () => {} }: OwnerOptions,
 ): Promise<void> {
-  const lists = await Promise.all(
-    KINDS.map((kind) =>
-      listAll(client.resource(kind), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
-    ),
-  );
-  const users = lists.flatMap((list) => list?.items ?? []).filter((object) => uses(object, from));
+  const users = (await listScalable(client, namespace)).filter((one) => usesClaim(one, from));
   const { owners, absent } = await findOwners(client, [claim, ...users]);
   const danger = `would create PVC ${from} again, empty, and start the application on it`;
   const change = `its source has PVC ${to} in place of ${from}`;
@@ -90,10 +77,4 @@ export async function suspendClaimOwners(
     `${titles} ${state}. Once the volume is reassigned, do not resume it until ${change}`,
     `To resume it, run${resumeCommands(all).trimEnd()}`,
   );
-}
-
-function uses(workload: KubernetesObject, claim: string): boolean {
-  const { template } = (workload as StatefulSet).spec ?? {};
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: {}, spec: template?.spec };
-  return claimNames(pod).includes(claim) || isClaimOfSet(workload, claim);
 }

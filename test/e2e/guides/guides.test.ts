@@ -105,14 +105,10 @@ describeUnless(noPods ?? noPostgresql ?? noSizes, 'the guides show real output',
       await startWeb(reader, 'kept');
       expect(await reader.run(write('big', '1100M'), 1)).toContain('No space left on device');
       await reader.follow('A volume is full');
-      await reader.next('Expanding a volume');
-      await expect.poll(() => reader.run('ordinal df')).toMatch(/data-web-0 +2Gi .* [45]\d%/);
+      const pod = await reader.server.field('pod/web-0', '{.metadata.uid}');
       await reader.follow('Expanding a volume');
       await reader.run(write('more', '100M'));
-
-      const pod = await reader.server.field('pod/web-0', '{.metadata.uid}');
-      await reader.run('sed -i s/1Gi/2Gi/ web.yaml');
-      await reader.follow('Give all members the new size');
+      await reader.run('sed -i s/1Gi/2Gi/ web.yaml && ordinal apply -f web.yaml');
       expect(await pageOfWeb(reader)).toBe('kept');
       expect(await reader.server.field('pod/web-0', '{.metadata.uid}')).toBe(pod);
     }));

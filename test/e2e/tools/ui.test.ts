@@ -253,7 +253,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
       Name: 'one',
     });
     await server.untilField('volumesnapshot/one', '{.status.readyToUse}', { is: 'true' });
-    await at.act(at.button('Expand', group('data-db-0')), /"storage":"80Mi"/, { size: '80Mi' });
+    await at.act(at.button('Expand', group('data-db-0')), / expand \w+\/db 80Mi/, { size: '80Mi' });
     expect(await server.field('pvc/data-db-0', '{.spec.resources.requests.storage}')).toBe('80Mi');
   });
 

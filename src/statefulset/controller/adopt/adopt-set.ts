@@ -33,9 +33,9 @@ import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { poll } from '../../../core/client/poll.ts';
 import { withAcceptedSpec } from '../../../core/workload/accepted-set.ts';
+import { claimsOwnedBy, transferClaimOwnership } from '../../../core/workload/claim-ownership.ts';
 import { ADOPTED_REVISION } from '../plan/revisions.ts';
 import { rewriteRevisions } from '../rollout/rewrite-revisions.ts';
-import { claimsOwnedBy, transferClaimOwnership } from './adopt-claims.ts';
 import { transferRevision, mayWriteStatus, inProgressRevision } from './adopt-revision.ts';
 
 /** On the new set: the UID of the old set, so that an interrupted conversion can resume. */

@@ -59,6 +59,7 @@ export function jobInCluster(action: DashboardAction, tools: ActionTools): Actio
   return jobOfAction(action, {
     object,
     workload,
+    sets: () => facts().sets,
     findClaim: (name) => state.cache.kinds.claims.lister.get({ namespace: target.namespace, name }),
     reasons: () =>
       workload

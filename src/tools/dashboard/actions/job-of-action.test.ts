@@ -26,6 +26,7 @@ function jobOf(object: KubernetesObject, action: Omit<DashboardAction, 'target'>
     object,
     workload,
     reasons,
+    sets: () => [],
     findClaim: () => undefined,
     formatCommand: commandText,
     selectedPods: () => [

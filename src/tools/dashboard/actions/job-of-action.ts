@@ -27,6 +27,7 @@ import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resourc
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { restartPatch, type SetPatch } from '../../../statefulset/rollout/plan/rollout-changes.ts';
+import { expandCommandOf } from '../../expand/plan/command-of-claim.ts';
 import {
   kubectl,
   plainKubectl,
@@ -45,6 +46,8 @@ import { undoJob, type UndoContext } from './undo-job.ts';
 export interface ActionContext extends UndoContext {
   /** The pods that a Service selects. */
   readonly selectedPods: () => readonly Pod[];
+  /** The sets in the object's namespace. */
+  readonly sets: () => readonly AnySet[] | undefined;
   /** A PVC in the object's namespace. */
   readonly findClaim: (name: string) => PersistentVolumeClaim | undefined;
   /** What the object waits for now. */
@@ -143,16 +146,16 @@ const renew: Maker = ({ object, workload }) => {
   };
 };
 
-const grow: Maker = ({ object }, value) => {
+const grow: Maker = ({ object, sets }, value) => {
   demand(/^\d+(\.\d+)?([KMGTP]i|[kMGTP])$/.test(value), 'Enter a size such as 20Gi or 500Mi.');
   const now = (object as PersistentVolumeClaim).status?.capacity?.['storage'];
   demand(amountOf(value) > amountOf(now), `The current size is ${now}, and volumes cannot shrink.`);
-  return {
-    commands: [merge(object, { spec: { resources: { requests: { storage: value } } } })],
-    note:
-      'The StorageClass must allow volume expansion. Some volumes ' +
-      'are expanded only when their pod restarts.',
-  };
+  const command = expandCommandOf(object, value, sets());
+  const isOfSet = !command.args.includes(`persistentvolumeclaim/${nameOf(object)}`);
+  const all = isOfSet
+    ? 'The volumes of all members get this size, and so does the claim template. '
+    : '';
+  return { commands: [command], note: `${all}A volume cannot shrink again.` };
 };
 
 const snapshot: Maker = ({ object }, value) => {

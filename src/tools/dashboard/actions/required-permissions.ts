@@ -77,6 +77,7 @@ const ADVISED: Readonly<Record<string, DashboardAction['type']>> = {
   scale: 'scale',
   logs: 'logs',
   patch: 'edit',
+  expand: 'grow',
   rollout: 'undo',
   heal: 'mend',
 };

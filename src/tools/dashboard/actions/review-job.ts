@@ -44,7 +44,8 @@ export async function reviewJob(
 ): Promise<JobReview> {
   const { commands, warnings = [] } = job;
   const [first] = commands;
-  if (first?.args[0] === 'restore') return await dryRun(commands, tools, watching);
+  if (/^(restore|expand)$/.test(first?.args[0] ?? ''))
+    return await dryRun(commands, tools, watching);
   if (first?.args[0] === 'apply') {
     const { review, refusals } = await reviewManifests(first.stdin ?? '', tools);
     const refusal = refusals.length > 0 && { refusal: refusals.join('\n') };
@@ -66,7 +67,7 @@ const textsOf = (concerns: readonly Concern[], textOf: (concern: Concern) => str
   warnings: concerns.filter((concern) => !isLoss(concern)).map(textOf),
 });
 
-/** The restore's own preview, with the questions that it would ask. */
+/** The command's own preview, with the questions that it would ask. */
 async function dryRun(
   commands: readonly Invocation[],
   { programs }: ActionTools,

@@ -155,6 +155,7 @@ const RUNNABLE = [
   'get',
   'logs',
   'heal',
+  'expand',
 ];
 
 /**
@@ -162,7 +163,7 @@ const RUNNABLE = [
  * been injected through an object's spec, and could select another server.
  */
 const OPTION =
-  /^(-[Acnop]|--(all-namespaces|from|namespace|overwrite|previous|replicas|requests|show-labels|to-revision|type|wait)(=.*)?)$/;
+  /^(-[Acnop]|--(all-namespaces|from|namespace|overwrite|previous|replicas|requests|show-labels|to-revision|type|volume|wait)(=.*)?)$/;
 
 /**
  * Whether the dashboard may run the command: it needs no terminal, no file and no upper-case

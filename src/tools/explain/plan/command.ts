@@ -1,11 +1,10 @@
 // The commands that explanations suggest. They stay structured until they are printed, because only
 // then are the cluster and the way to invoke `ordinal` known.
-import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { helmReleaseOf, helmUpgradeCommand } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { lastApplied } from '../../../core/api/meta/patch/last-applied.ts';
 import type { Command } from '../../../core/base/pure/command.ts';
-import { resizedClaims } from '../../owners/plan/resized-claims.ts';
 
 export type { Command };
 
@@ -37,11 +36,6 @@ export function objectArguments(object: KubernetesObject): string[] {
 
 export function patchCommand(object: KubernetesObject, change: object): Command {
   return kubectl('patch', object, '--type=merge', '-p', JSON.stringify(change));
-}
-
-export function resizeCommand(claim: PersistentVolumeClaim, storage: string): Command {
-  const patch = patchCommand(claim, { spec: { resources: { requests: { storage } } } });
-  return { ...patch, manifest: resizedClaims([claim], storage) };
 }
 
 /** Only a `known` volume gets a manifest, because an apply removes the fields that it lacks. */

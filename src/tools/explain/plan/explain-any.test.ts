@@ -99,11 +99,11 @@ describe('a pod', () => {
     ]);
     const running = podNamed('a', { spec });
     expect(verdictOn(running, { claims, fills })).toBe('degraded: VolumeFull');
-    expect(textAbout(running, { claims, fills })).toMatch(/PVC wal is full[^]*"storage":"2Gi"/);
+    expect(textAbout(running, { claims, fills })).toMatch(/PVC wal is full[^]*expand \S+wal 2Gi/);
     const logs = new Map([['shop/a/c', '/wal/7: No space left on device']]);
     const crashed = podNamed('a', { spec, container, status: CRASHED });
     expect(textAbout(crashed, { claims, logs })).toMatch(
-      /PVC wal could not be measured[^]*"storage":"2Gi"/,
+      /PVC wal could not be measured[^]*expand \S+wal 2Gi/,
     );
   });
 });

@@ -56,6 +56,10 @@ test('the steps for a larger claim template do not expand PVCs that cannot grow'
     const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec }];
     return [set('db', { spec: { volumeClaimTemplates } }), disk(allows)];
   };
-  expect(found({ previous: of('1Gi', true), current: of('5Gi', true) })).toMatch(/patch pvc/);
-  expect(found({ previous: of('1Gi', false), current: of('5Gi', false) })).not.toMatch(/patch/);
+  expect(found({ previous: of('1Gi', true), current: of('5Gi', true) })).toMatch(
+    /expand statefulset\/db 5Gi(?!.*delete)/,
+  );
+  expect(found({ previous: of('1Gi', false), current: of('5Gi', false) })).not.toMatch(
+    /expand statefulset/,
+  );
 });

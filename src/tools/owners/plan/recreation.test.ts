@@ -26,6 +26,7 @@ const stepsOf = (old: AnySet, wanted: AnySet, allowsLaterSteps: boolean) =>
     old,
     wanted,
     allowsLaterSteps,
+    rejected: [],
     pods: ['db-0'],
     claimsOf: () => [],
     storage: { volumes: [], classes: [] },
@@ -67,7 +68,12 @@ test.each([
     const old = setWith({ claims: ['a:/a', 'b:/b'] });
     const steps = stepsOf(old, setWith({ claims }), allowsLaterSteps);
     const commands = steps.flatMap((step) => step.commands ?? []);
-    expect(effectOnSet(commands, old)).toEqual({ deletesSet: true, stopsPods, labels: {} });
+    expect(effectOnSet(commands, old)).toEqual({
+      deletesSet: true,
+      expandsSet: false,
+      stopsPods,
+      labels: {},
+    });
     const namesake = { ...old, metadata: { name: 'db', namespace: 'other' } };
     expect(effectOnSet(commands, namesake).deletesSet).toBe(false);
   },

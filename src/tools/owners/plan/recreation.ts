@@ -1,14 +1,15 @@
 // The steps that recreate a StatefulSet whose update is rejected, and what they do to its pods.
 // `lint` and `plan` both print them.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { FieldChange } from '../../../core/api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import type { Command } from '../../../core/base/pure/command.ts';
+import { expandCommand, expandCommandsFor } from './expand-command.ts';
 import { emptyDirWarning } from './replaced-empty-dirs.ts';
-import { resizedClaims } from './resized-claims.ts';
 import { expansionObstacle, type KnownStorage } from './storage.ts';
 
 interface Step {
@@ -19,6 +20,8 @@ interface Step {
 export interface Recreation {
   readonly old: AnySet;
   readonly wanted: AnySet;
+  /** The changes of immutable fields. */
+  readonly rejected: readonly FieldChange[];
   /** The names of the old set's pods. */
   readonly pods: readonly string[];
   /** The existing PVCs of a claim template. */
@@ -56,11 +59,15 @@ export function deletionWithPods(
 
 /** The steps to take before the new set is applied. Warnings come before any deletion. */
 export function recreationSteps(recreation: Recreation): Step[] {
-  const lost = emptyDirWarning(recreation.old, recreation.wanted);
+  const { old, wanted, rejected } = recreation;
+  const lost = emptyDirWarning(old, wanted);
+  const resizes = templatesOf(old).flatMap((template) => resizeSteps(template, recreation));
+  const expansions = expandCommandsFor(old, rejected).length;
+  const isOnlyExpansion = expansions > 0 && resizes.every(({ commands }) => commands);
   return [
     ...(lost === undefined ? [] : [{ how: lost }]),
-    ...templatesOf(recreation.old).flatMap((template) => resizeSteps(template, recreation)),
-    deletionStep(recreation),
+    ...resizes,
+    ...(isOnlyExpansion ? [] : [deletionStep(recreation)]),
   ];
 }
 
@@ -105,29 +112,18 @@ type Template = ReturnType<typeof templatesOf>[number];
 
 const sizeOf = (claim: Template | undefined) => claim?.spec?.resources?.requests?.['storage'];
 
-/** A claim template applies only to PVCs that are created later. */
 function resizeSteps(template: Template, recreation: Recreation): Step[] {
   const { old, wanted, claimsOf } = recreation;
   const name = nameOf(template);
   const to = sizeOf(templatesOf(wanted).find((candidate) => nameOf(candidate) === name));
   const from = sizeOf(template);
   const claims = claimsOf(name);
-  if (!from || !to || claims.length === 0) return [];
+  if (!from || !to) return [];
   const obstacle = resizeObstacle({ template: name, from, to }, claims[0], recreation.storage);
-  if (obstacle !== undefined) return [{ how: obstacle }];
+  if (obstacle !== undefined) return claims.length > 0 ? [{ how: obstacle }] : [];
   if (compareSizes(to, from) === 0) return [];
-  const patch = JSON.stringify({ spec: { resources: { requests: { storage: to } } } });
-  return [
-    {
-      how: `Expand the existing PVCs to ${to}, if their storage class allows it:`,
-      commands: [
-        {
-          ...kubectlNear(old, 'patch', 'pvc', ...claims.map(nameOf), '-p', patch),
-          manifest: resizedClaims(claims, to),
-        },
-      ],
-    },
-  ];
+  const how = `Expand the existing PVCs and the claim template to ${to}. That restarts no pod, and a volume cannot shrink again:`;
+  return [{ how, commands: [expandCommand(old, to, name)] }];
 }
 
 const compareSizes = (left: string, right: string) =>
@@ -151,6 +147,8 @@ export function resizeObstacle(
 
 export interface EffectOnSet {
   readonly deletesSet: boolean;
+  /** `ordinal expand` leaves the set as it was, but for a size. */
+  readonly expandsSet: boolean;
   readonly stopsPods: boolean;
   /** The labels that the pods get. */
   readonly labels: Readonly<Record<string, string>>;
@@ -168,6 +166,7 @@ export function effectOnSet(commands: readonly Command[], set: KubernetesObject)
   const labels = ofPods('label').flatMap((args) => args.filter((word) => /^[^-].*=/.test(word)));
   return {
     deletesSet: deletions.length > 0,
+    expandsSet: near.some(([verb, target]) => verb === 'expand' && target === labelOf(set)),
     stopsPods: deletions.some((args) => !args.includes(ORPHAN)) || ofPods('delete').length > 0,
     labels: Object.fromEntries(labels.map((label) => label.split('='))),
   };

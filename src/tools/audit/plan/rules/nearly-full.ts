@@ -7,9 +7,8 @@ import {
   percentagesOf,
   sharesFileSystem,
 } from '../../../../core/api/storage/volume-usage.ts';
-import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
-import { resizedClaims } from '../../../owners/plan/resized-claims.ts';
+import { expandCommand } from '../../../owners/plan/expand-command.ts';
 import type { AuditRule } from '../finding.ts';
 import { listOf, type Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
@@ -55,11 +54,9 @@ function remedy(volume: Volume, inventory: Inventory): Step {
   }
   const mebibytes = Math.ceil((2 * capacityOf(claim)) / MIB);
   const storage = mebibytes % 1024 === 0 ? `${mebibytes / 1024}Gi` : `${mebibytes}Mi`;
-  const patch = JSON.stringify({ spec: { resources: { requests: { storage } } } });
-  const command = kubectlInNamespaceOf(claim, 'patch', `pvc/${nameOf(claim)}`, '-p', patch);
   const inManifest = volume.set ? '' : ', and write the same size into its manifest';
   return {
     how: `Delete files, or expand it${inManifest}:`,
-    commands: [{ ...command, manifest: resizedClaims([claim], storage) }],
+    commands: [expandCommand(claim, storage)],
   };
 }

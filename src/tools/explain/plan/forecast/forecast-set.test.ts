@@ -271,7 +271,7 @@ describe('immutable fields', () => {
     },
   );
 
-  it('get a workaround that expands the PVCs one by one, if their StorageClass allows it', () => {
+  it('get `expand` and no deletion for a larger size', () => {
     const set = withObservedStatus(buildSetWithClaims());
     const [template] = set.spec?.volumeClaimTemplates ?? [];
     const ofSize = (storage: string) =>
@@ -280,9 +280,10 @@ describe('immutable fields', () => {
       ] as StatefulSetSpec['volumeClaimTemplates'];
     const wayTo = (storage: string) =>
       forecast(set, { volumeClaimTemplates: ofSize(storage) }, { claims: undefined });
-    expect(wayTo('2Gi').wayAround[0]?.commands[0]).toContain(
-      'kubectl patch pvc data-web-0 data-web-1 data-web-2 -p',
-    );
+    expect(wayTo('2Gi').wayAround.flatMap(({ commands }) => commands)).toEqual([
+      expect.stringContaining(' expand statefulset/web 2Gi -n shop'),
+      expect.stringContaining(' apply -f MANIFEST'),
+    ]);
     expect(wayTo('1Mi').wayAround[0]?.how).toMatch(/cannot shrink.*is replaced, gets only 1Mi/);
   });
 });

@@ -33,7 +33,8 @@ export function storedChange({ live, wanted, given }: SetChange, read: ClusterFa
     live && immutable.length > 0 && !given ? workaroundFor({ live, wanted }, before) : [];
   const commands = (given ?? steps).flatMap((step) => step.commands);
   const effect = effectOnSet(commands, live ?? wanted);
-  const isCreated = live === undefined || effect.deletesSet || immutable.length > 0;
+  const isCreated =
+    live === undefined || effect.deletesSet || (immutable.length > 0 && !effect.expandsSet);
   const members = memberPodsOf(live ?? bornAgain(wanted), before.pods);
   const catchUp = isCreated ? undefined : advanceRevisionStep(live, wanted, members);
   return {

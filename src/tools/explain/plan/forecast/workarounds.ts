@@ -1,5 +1,4 @@
 // Changes that a StatefulSet rejects, and the commands that make them anyway.
-import { isSmallerSize } from '../../../../core/api/core/volume/claim-size.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
@@ -9,7 +8,8 @@ import { ordinalOf, parsePodName, revisionOf } from '../../../../core/api/ordina
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { isLeftByMigration } from '../../../../statefulset/controller/plan/claims.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
-import { recreationSteps, resizeObstacle } from '../../../owners/plan/recreation.ts';
+import { growthOf } from '../../../owners/plan/expand-command.ts';
+import { effectOnSet, recreationSteps, resizeObstacle } from '../../../owners/plan/recreation.ts';
 import { applyCommand, kubectl, plainKubectl, patchCommand } from '../command.ts';
 import { findNamed, type ClusterFacts } from '../facts.ts';
 import { withUpgradeNote } from '../helm-remedies.ts';
@@ -31,13 +31,19 @@ export function workaroundFor(
   const steps = recreationSteps({
     old: live,
     wanted,
+    rejected: immutableChanges(changedFields(live, wanted)),
     pods: memberPodsOf(live, facts.pods).map(nameOf),
     claimsOf: (template) => claimsOf(live, template, facts),
     storage: storageOf(facts),
     allowsLaterSteps: true,
   });
   return [
-    ...replicasWarning(live, wanted),
+    ...(effectOnSet(
+      steps.flatMap((step) => step.commands ?? []),
+      live,
+    ).deletesSet
+      ? replicasWarning(live, wanted)
+      : []),
     ...renameWarning(changedFields(live, wanted)),
     ...steps.map(({ how, commands = [] }) => ({ how, commands })),
     withUpgradeNote({ how: 'Apply the manifest:', commands: [applyCommand(live)] }),
@@ -138,24 +144,22 @@ export function advanceRevisionStep(
   };
 }
 
-const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;
-
 /** Why existing PVCs cannot grow to the template's new size, or undefined if they can. */
 export function growthObstacle(
   wanted: AnySet,
-  { field, from, to }: FieldChange,
+  change: FieldChange,
   facts: ClusterFacts,
 ): string | undefined {
-  const template = STORAGE.exec(field)?.[1];
-  if (template === undefined || typeof from !== 'string' || typeof to !== 'string')
-    return undefined;
+  const { template, size: to } = growthOf(change) ?? {};
+  if (template === undefined || to === undefined) return undefined;
   const shape =
     findNamed(wanted.spec?.volumeClaimTemplates as PersistentVolumeClaim[], template) ?? {};
   const claim = claimsOf(wanted, template, facts).find(
     (pvc) => !isLeftByMigration(wanted, pvc, shape),
   );
-  if (!claim || !isSmallerSize(from, to)) return undefined;
-  return resizeObstacle({ template, from, to }, claim, storageOf(facts));
+  return (
+    claim && resizeObstacle({ template, from: change.from as string, to }, claim, storageOf(facts))
+  );
 }
 
 /** Also true if the StorageClass is unknown. */

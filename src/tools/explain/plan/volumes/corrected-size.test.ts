@@ -25,8 +25,8 @@ const claim = {
 };
 
 it.each([
-  ['100Gi', [expect.stringContaining('"storage":"100Gi"')]],
-  ['1Gi', [expect.stringContaining('"storage":"1025Mi"')]],
+  ['100Gi', [expect.stringContaining(' 100Gi -n')]],
+  ['1Gi', [expect.stringContaining(' 1025Mi -n')]],
   ['100Ti', []],
 ])(
   'after a refused expansion and the size %s in the template, why advises %j',

@@ -12,7 +12,7 @@ import { memberClaimParts } from '../../../../core/api/ordinal/members.ts';
 import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { setWithRunningSpec } from '../../../../core/api/ordinal/running-spec.ts';
 import { capacityOf as bytesOf } from '../../../../core/api/storage/volume-usage.ts';
-import { resizeCommand } from '../command.ts';
+import { expandCommand } from '../../../owners/plan/expand-command.ts';
 import { newestWarning, type ClusterFacts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
 
@@ -35,7 +35,7 @@ export function explainCorrectedSize(
   return makeReason('VolumeCannotGrow', {
     message: `PVC ${nameOf(claim)} still requests ${requested}, although its claim template has ${wanted}, and that expansion has failed: ${refusal}`,
     opens: `lower the request, which the set never does. It must stay above the present ${statusCapacityOf(claim)}:`,
-    commands: [resizeCommand(claim, size)],
+    commands: [expandCommand(claim, size)],
   });
 }
 

@@ -16,11 +16,11 @@ import { driverOf, hasDriver, NO_PROVISIONER } from '../../../../core/api/storag
 import { classOf, waitsForConsumer } from '../../../../core/api/storage/match-volume.ts';
 import { PROVISIONED_BY } from '../../../../core/api/storage/volume-disk.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { expandCommand } from '../../../owners/plan/expand-command.ts';
 import {
   kubectl,
   plainKubectl,
   removeFinalizersCommand,
-  resizeCommand,
   retainCommand,
   safeNameArgument,
 } from '../command.ts';
@@ -326,6 +326,6 @@ function explainRefusedGrowth(
       `from ${size} to ${wanted}: ${message}`,
     since: lastTransitionTime,
     opens: 'request a smaller size, which must be more than the current one:',
-    commands: [resizeCommand(claim, leastRequestOf(claim))],
+    commands: [expandCommand(claim, leastRequestOf(claim))],
   });
 }

@@ -32,7 +32,7 @@ function adviceFor(storage: string, conditions: object[] = []) {
 }
 
 test('the advice for a full volume is to expand the PVC, then to check the resize, then to delete the pod', () => {
-  expect(adviceFor('64Mi')).toContain('"storage":"128Mi"');
+  expect(adviceFor('64Mi')).toContain(' 128Mi -n');
   expect(adviceFor('1Gi')).toBe('describe persistentvolumeclaim/data -n shop');
   const pending = { type: 'FileSystemResizePending', status: 'True' };
   expect(adviceFor('1Gi', [pending])).toBe('delete pod/db-0 -n shop');

@@ -13,7 +13,8 @@ import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
-import { kubectl, resizeCommand } from '../command.ts';
+import { expandCommandOf } from '../../../expand/plan/command-of-claim.ts';
+import { kubectl } from '../command.ts';
 import { logKey, type ClaimUsageStats, type ClusterFacts } from '../facts.ts';
 import { canGrow } from '../forecast/workarounds.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
@@ -111,8 +112,8 @@ function withRemedy(claim: PersistentVolumeClaim, full: Fullness, facts: Cluster
   if (!canGrow(claim, facts)) return explainFixedClaim(claim, full, facts);
   return makeReason('VolumeFull', {
     message,
-    opens: `${cleanUp}, or expand the volume, for which its pod may have to restart:`,
-    commands: [resizeCommand(claim, doubledSize(claim))],
+    opens: `${cleanUp}, or expand the volume:`,
+    commands: [expandCommandOf(claim, doubledSize(claim), facts.sets)],
   });
 }
 

@@ -5,15 +5,10 @@ import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isControlledBy, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
+import { ONLINE_MS_MAX } from '../../../expand/plan/growth.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { updatePaceText, restartAdviser, type Restart } from '../sets/restarts.ts';
-
-/**
- * How long an online expansion may take. A kubelet that can expand a mounted file system does so at
- * the next sync of the pod.
- */
-const ONLINE_MS_MAX = 120_000;
 
 export interface PendingResize extends Restart {
   /**

@@ -1,6 +1,8 @@
 // The fixes of a finding as edits to the repository, in the order in which to merge them.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { quoted } from '../../../../core/base/pure/command.ts';
 import { fluxAnnotationGroupOf, SYNC_OPTIONS } from '../../../owners/plan/deployers.ts';
+import { expandCommandsFor } from '../../../owners/plan/expand-command.ts';
 import { shortKindOf } from '../deletions.ts';
 import { RESOURCES_FINALIZER } from '../effect/argo-cd.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
@@ -138,6 +140,11 @@ function againstRejection(found: FindingContext): Edit[] {
     const allow =
       "Or first set allowVolumeExpansion in its StorageClass, if the class's driver can expand volumes.";
     return [keep, ...(isGrowth ? [{ how: allow }] : []), { how }];
+  }
+  const expansions = object.kind === 'StatefulSet' ? expandCommandsFor(object, fields) : [];
+  if (expansions.length > 0) {
+    const how = `Or suspend ${declarationTitleOf(application)}, and run ${quoted(...expansions)}, which restarts no pod. Merge this change before you resume it, because a forced apply of the old size would delete the set.`;
+    return [keep, { how }];
   }
   const old = change.before.workloads.get(identityOf(object));
   const claims = old?.disks.some(({ template }) => template)

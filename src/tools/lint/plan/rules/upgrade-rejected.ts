@@ -9,6 +9,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { quotedCommand } from '../../../../core/base/pure/command.ts';
 import type { Workload } from '../../../catalog/plan/data/workload.ts';
+import { wantedClassOf } from '../../../owners/plan/other-class.ts';
 import { needsNewPods, recreationSteps } from '../../../owners/plan/recreation.ts';
 import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
 import { isHook } from '../application.ts';
@@ -27,6 +28,7 @@ import {
 import type { ObjectOutcome, ObjectRefusal } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, kindAndNameOf, listText } from '../object-names.ts';
+import { otherClassSteps } from '../other-class-steps.ts';
 import { fieldsText, rejectedFields } from '../rejected-fields.ts';
 import { losesDirectory } from './data-not-on-pvc.ts';
 
@@ -190,8 +192,11 @@ function namedVolume(object: PersistentVolumeClaim, { stored }: Update) {
 function wayThrough(
   object: KubernetesObject,
   fields: readonly FieldChange[],
-  { before, after, effect }: Change,
+  change: Change,
 ): Pick<Problem, 'steps' | 'solved'> {
+  const { before, after, effect } = change;
+  const storageClass = object.kind === 'PersistentVolumeClaim' ? wantedClassOf(fields) : undefined;
+  if (storageClass !== undefined) return otherClassSteps(object, storageClass, change);
   if (KINDS_WITH_DATA.test(object.kind)) {
     const names = listText(fields.map(({ field }) => field));
     const how = `Set the values or the manifest so that ${names} stays as it is. Do not delete the ${object.kind}, because its data would be lost.`;
@@ -216,6 +221,7 @@ function wayThrough(
     const steps = recreationSteps({
       old: from,
       wanted: to,
+      rejected: fields,
       pods: old.replicas > 0 ? old.members : [],
       claimsOf: (template) => claimsOf(old, template),
       storage: effect.storage,

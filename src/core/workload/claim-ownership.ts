@@ -1,24 +1,22 @@
-// Transfers the PVCs that a converted set owned to the new set, so that `whenDeleted: Delete` still
+// Transfers the PVCs that a replaced set owned to the new set, so that `whenDeleted: Delete` still
 // applies. The controllers cannot be relied on for this: they only look at PVCs that have a pod,
 // and Kubernetes' controller does not notice when the garbage collector releases a PVC.
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim } from '../api/generated/types.ts';
 import {
-  controllerOf,
   controllerReference,
   nameOf,
   namespacedName,
   namespaceOf,
   uidOf,
-} from '../../../core/api/meta/object.ts';
-import {
-  ignoring,
-  isForbidden,
-  isInvalid,
-  isNotFound,
-} from '../../../core/api/meta/status-error.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { persistentVolumeClaims } from '../../../core/api/resources.ts';
-import type { Client } from '../../../core/client/client.ts';
+} from '../api/meta/object.ts';
+import { ignoring, isForbidden, isInvalid, isNotFound } from '../api/meta/status-error.ts';
+import type { AnySet } from '../api/ordinal/any-set.ts';
+import { persistentVolumeClaims } from '../api/resources.ts';
+import type { Client } from '../client/client.ts';
+
+/** Before Kubernetes 1.31, a StatefulSet was an owner of its PVCs, but not their controller. */
+export const isClaimOwnedBy = ({ metadata }: PersistentVolumeClaim, set: AnySet) =>
+  metadata.ownerReferences?.some(({ uid }) => uid === uidOf(set)) === true;
 
 /** Resolves with undefined for a user who may not list PVCs. */
 export async function claimsOwnedBy(
@@ -27,7 +25,7 @@ export async function claimsOwnedBy(
 ): Promise<PersistentVolumeClaim[] | undefined> {
   const api = client.resource(persistentVolumeClaims);
   const list = await api.list({ namespace: namespaceOf(set) }).catch(ignoring(isForbidden));
-  return list?.items.filter((claim) => controllerOf(claim)?.uid === uidOf(set));
+  return list?.items.filter((claim) => isClaimOwnedBy(claim, set));
 }
 
 /**
@@ -35,7 +33,7 @@ export async function claimsOwnedBy(
  * left some PVCs without an owner.
  */
 export async function transferClaimOwnership(
-  claims: readonly PersistentVolumeClaim[] | undefined,
+  claims: readonly Pick<PersistentVolumeClaim, 'metadata'>[] | undefined,
   owner: AnySet,
   client: Client,
 ): Promise<string | undefined> {
