@@ -98,11 +98,12 @@ export function paste(stage: Stage, lines: readonly string[], edit = ''): Promis
     for (const line of lines) {
       historyOf(stage).pasted.add(line);
       const deleted = await uidsDeletedBy(stage, line);
-      const typed = deleted.length > 0 ? `${line} --wait=false` : line;
-      output += outputOf(
-        [line],
-        await runCommand(['bash', '-eo', 'pipefail', '-c', typed], options),
-      );
+      // Where a mounted file system cannot grow, `expand` asks for a restart after two minutes.
+      const isExpansion = / expand \w+\//.test(line);
+      const option = deleted.length > 0 ? ' --wait=false' : isExpansion ? ' --timeout=20s' : '';
+      const outcome = await runCommand(['bash', '-eo', 'pipefail', '-c', line + option], options);
+      const needsRestart = isExpansion && outcome.stderr.includes('needs a new pod');
+      output += needsRestart ? outcome.stdout : outputOf([line], outcome);
       await stage.namespace.until(`the pods of \`${line}\` are gone`, async () =>
         (await uidsDeletedBy(stage, line)).every((uid) => !deleted.includes(uid)),
       );

@@ -15,7 +15,7 @@ async function explanationOf({ app }: ExpandingSet): Promise<string> {
   return JSON.stringify(await app.stage.time.complete(why(app.site.client, options)));
 }
 
-/** Each round expands by one more GiB, and is killed one step later. Returns the number of kills. */
+/** Each round adds a GiB, and is killed one step later. Returns the number of kills. */
 async function killEverywhere(round: (size: string, step: number) => Promise<boolean>) {
   let step = 1;
   while (await round(`${step + 1}Gi`, step)) step++;

@@ -280,10 +280,8 @@ describe('immutable fields', () => {
       ] as StatefulSetSpec['volumeClaimTemplates'];
     const wayTo = (storage: string) =>
       forecast(set, { volumeClaimTemplates: ofSize(storage) }, { claims: undefined });
-    expect(wayTo('2Gi').wayAround.flatMap(({ commands }) => commands)).toEqual([
-      expect.stringContaining(' expand statefulset/web 2Gi -n shop'),
-      expect.stringContaining(' apply -f MANIFEST'),
-    ]);
+    const commands = wayTo('2Gi').wayAround.flatMap((step) => step.commands);
+    expect(commands.join()).toMatch(/^[^,]* expand statefulset\/web 2Gi -n shop,kubectl apply/);
     expect(wayTo('1Mi').wayAround[0]?.how).toMatch(/cannot shrink.*is replaced, gets only 1Mi/);
   });
 });
