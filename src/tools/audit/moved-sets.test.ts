@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { audit, buildPersistentVolume, claim, member, set } from './cluster.fixture.ts';
+import {
+  audit,
+  buildPersistentVolume,
+  claim,
+  member,
+  object as objectOf,
+  set,
+} from './cluster.fixture.ts';
 
 const STANDS_FOR = { 'ordinal.dev/stands-for': 'uid hash' };
 const OF_HELM = { 'meta.helm.sh/release-name': 'db' };
@@ -31,4 +38,29 @@ test.each([
   ],
 ])('a PVC of a move that %s is not called outdated', (_, objects) => {
   expect(findingsWith(...objects).map(({ rule }) => rule)).toContain('no-backup');
+});
+
+const MOVER = { 'ordinal.dev/mover': 'x' };
+const RECORD = { to: 'next', awayUid: 'u', own: { replicas: 1 }, atHome: 1, shared: [] };
+const MOVING = { ...MOVER, 'ordinal.dev/move': JSON.stringify(RECORD) };
+const movesIn = (...objects: typeof left) =>
+  audit(objects).findings.filter(({ rule }) => rule === 'move-unfinished');
+
+test('an unfinished move is named in both clusters, and a finished one is not', () => {
+  expect(movesIn(set({}, { annotations: MOVING }))).toMatchObject([
+    { severity: 'error', steps: [{ commands: ['ordinal move statefulset/db -n shop --to=next'] }] },
+  ]);
+  expect(movesIn(set({}, { annotations: { ...STANDS_FOR, ...MOVER } }))).toHaveLength(1);
+  expect(movesIn(set({}, { annotations: STANDS_FOR }))).toEqual([]);
+});
+
+test("the budget of a move gets no warning, but the user's own like it does", () => {
+  const rulesWith = (name: string) => {
+    const spec = { minAvailable: 2 ** 31 - 1, selector: { matchLabels: { app: 'db' } } };
+    const budget = objectOf('policy/v1 PodDisruptionBudget', name, { spec });
+    const { findings } = audit([set({}, { annotations: MOVING }), member(0), budget]);
+    return findings.filter((finding) => JSON.stringify(finding).includes(name));
+  };
+  expect(rulesWith('db-ordinal-move')).toEqual([]);
+  expect(rulesWith('db-own')).not.toEqual([]);
 });

@@ -3,7 +3,7 @@
 import { memoized } from '../../base/pure/memoize.ts';
 import type { ManagedFieldsEntry, PodSpec } from '../generated/types.ts';
 import { fnv32 } from '../meta/fnv.ts';
-import { uidOf } from '../meta/object.ts';
+import { nameOf, namespaceOf, uidOf } from '../meta/object.ts';
 import type { AnySet, AnySetSpec } from './any-set.ts';
 import { claimNames, ordinalsOf, ordinalState } from './members.ts';
 import { GROUP_KIND, isValidGroup, type WorkloadGroup } from './move-group.ts';
@@ -173,6 +173,19 @@ export function moveRecordOf(set: AnySet | undefined): MoveRecord | 'unreadable'
     return 'unreadable';
   }
 }
+
+/** The arguments of `ordinal` that resume a move. A set of a moving release cannot resume alone. */
+export function resumeArgumentsOf(set: AnySet, { release, followedBy, to }: MoveRecord): string[] {
+  const name = followedBy ?? release?.name;
+  const subject = name ? `release/${name}` : `${set.kind.toLowerCase()}/${nameOf(set)}`;
+  const atOnce = release && !followedBy ? ['--at-once'] : [];
+  // The form `--to=VALUE` keeps an arbitrary value from being parsed as an option.
+  return ['move', subject, '-n', namespaceOf(set), ...atOnce, `--to=${to}`];
+}
+
+/** Whether it is a PodDisruptionBudget with which a move blocks drains. */
+export const isBudgetOfMove = (budget: Pick<AnySet, 'metadata'>) =>
+  nameOf(budget).endsWith('-ordinal-move');
 
 export function overriddenFieldsOf({ spec }: AnySet): OverriddenFields {
   const given = OVERRIDDEN_FIELDS.filter((field) => spec?.[field] !== undefined);

@@ -6,6 +6,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
+import { isBudgetOfMove } from '../../../core/api/ordinal/move-record.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import {
   directoriesOffPvc,
@@ -47,7 +48,9 @@ export interface InlineVolume {
 /** The objects of a cluster, as the rules of `lint` take them. */
 export const manifestsOf = (inventory: Inventory, volumes: readonly Volume[]) =>
   [
-    ...listOf(inventory, ...WORKLOAD_RESOURCES, 'poddisruptionbudgets.policy', 'configmaps'),
+    ...listOf(inventory, ...WORKLOAD_RESOURCES, 'configmaps'),
+    // A move blocks drains on purpose, and deletes its budgets when it ends.
+    ...listOf(inventory, 'poddisruptionbudgets.policy').filter((one) => !isBudgetOfMove(one)),
     ...listOf<Pod>(inventory, 'pods').filter((pod) => isActive(pod) && isUnowned(pod)),
     ...operatedPodsOf(inventory),
     // The PVCs of a set are omitted, because the lint rules derive them from its claim templates.

@@ -11,6 +11,7 @@ import type { Volume } from './volume.ts';
 
 export const AUDIT_ONLY_RULES = {
   'restore-unfinished': 'A restore is running or was interrupted.',
+  'move-unfinished': 'A move to another cluster is running or was interrupted.',
   'pvc-terminating': 'A deleted PVC exists only as long as a pod holds it.',
   'no-backup': "No usable backup of a volume's data was found, or none could be confirmed.",
   'backup-too-old': 'The last successful backup is older than the limit.',

@@ -23,6 +23,7 @@ import { backupsBesideDataRule, suspendedBackupsRule } from './rules/fragile-bac
 import { nearlyFullRule } from './rules/nearly-full.ts';
 import { membersOnOneNodeRule } from './rules/one-node.ts';
 import { staticLintRules } from './rules/standing.ts';
+import { unfinishedMovesRule } from './rules/unfinished-moves.ts';
 import { unfinishedRestoresRule } from './rules/unfinished-restores.ts';
 import { movedClaimsRule, releasedVolumesRule, unusedClaimsRule } from './rules/unused.ts';
 import { scratchCopyAcceptanceFinder } from './scratch.ts';
@@ -44,6 +45,7 @@ export interface AuditResult {
 
 const REPORTED_BY: Record<AuditOnlyRuleName, readonly AuditRule[]> = {
   'restore-unfinished': [unfinishedRestoresRule],
+  'move-unfinished': [unfinishedMovesRule],
   'pvc-terminating': [terminatingClaimsRule],
   'no-backup': [backupsRule, dataOnNodesRule],
   'backup-too-old': [backupsRule],

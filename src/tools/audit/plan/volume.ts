@@ -117,7 +117,8 @@ export const isUsed = ({ pods, workloads }: Volume) => pods.length + workloads.l
 export function isLeftByMove({ claim, set, workloads, pods }: Volume): boolean {
   if (annotationOf(claim, COPY_OF_ANNOTATION) === undefined) return false;
   const isLeft = (user: KubernetesObject) =>
-    annotationOf(user, PLACEHOLDER_FOR_ANNOTATION) !== undefined &&
+    (annotationOf(user, PLACEHOLDER_FOR_ANNOTATION) !== undefined ||
+      hasMovedGate(podTemplateOf(user)?.spec)) &&
     annotationOf(user, MOVE_OWNER_ANNOTATION) === undefined;
   const users = set ? [set, ...workloads] : workloads;
   return users.every(isLeft) && pods.every(({ spec }) => hasMovedGate(spec));

@@ -18,12 +18,15 @@ import { isAnyUnread, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from 
 import { permittedAgeMs } from '../max-age.ts';
 import { CLAIM_USER_RESOURCES, type Volume } from '../volume.ts';
 import { intervalOf } from './interval.ts';
+import { scriptsRunBy } from './job-scripts.ts';
 import { namedServers, type ServerName } from './named-servers.ts';
 import { mountedNfsFolders, nfsFolderOf } from './nfs-folders.ts';
 import { handlesBackups } from './ordinal/calls.ts';
 import type { BackupSource, BackupCopy, DoubtfulBackup, BackupEvidence } from './source.ts';
 
-const COPIES_FILES = /(?<![a-z])(backups?|restic|kopia|borg(matic)?)(?![a-z])/;
+const COPIES_FILES = /(?<![a-z])(restic|kopia|borg(matic)?)(?![a-z])/;
+/** It counts only in the CronJob itself. Any script or configuration file may have that word. */
+const BACKUP_WORD = /(?<![a-z])backups?(?![a-z])/;
 
 export function lastRunOf(cronJob: CronJob): BackupCopy | DoubtfulBackup {
   const atMs = timeOf(cronJob.status?.lastSuccessfulTime);
@@ -156,9 +159,11 @@ function taskOf(cronJob: CronJob, scripts: ReadonlyMap<string, ConfigMap>): Task
   );
   const settings = all.map(({ command, args, env, envFrom }) => [command, args, env, envFrom]);
   const text = JSON.stringify([nameOf(cronJob), settings, files]);
-  const programs = `${text} ${all.map(({ image }) => image).join(' ')}`;
+  const own = JSON.stringify([nameOf(cronJob), settings, all.map(({ image }) => image)]);
+  const programs = [own, ...scriptsRunBy(cronJob, scripts)].join('\n');
   const dumps = CATALOG.filter((entry) => entry.dumpedBy?.test(programs)).map(({ name }) => name);
-  return dumps.length > 0 || COPIES_FILES.test(programs) ? { cronJob, text, dumps } : undefined;
+  const copies = COPIES_FILES.test(programs) || BACKUP_WORD.test(own);
+  return dumps.length > 0 || copies ? { cronJob, text, dumps } : undefined;
 }
 
 /**

@@ -1,6 +1,7 @@
 // PodDisruptionBudgets that select the same pods, or that take the place of a set's own (OS-333).
 import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf } from '../../../../core/api/meta/object.ts';
+import { isBudgetOfMove } from '../../../../core/api/ordinal/move-record.ts';
 import { asWarning } from '../../../../core/base/pure/concern.ts';
 import {
   budgetsSelectingPod,
@@ -15,10 +16,8 @@ import { makeReason, type Note, type Reason } from '../reason.ts';
  * Whether this is the second PDB that `ordinal move` creates on purpose to block drains. The move
  * removes it again.
  */
-const isOfMove = (budget: PodDisruptionBudget) => nameOf(budget).endsWith('-ordinal-move');
-
 function overlapOn(pod: Pod, budgets: readonly PodDisruptionBudget[]): PodDisruptionBudget[] {
-  const found = budgetsSelectingPod(pod, budgets).filter((budget) => !isOfMove(budget));
+  const found = budgetsSelectingPod(pod, budgets).filter((budget) => !isBudgetOfMove(budget));
   return found.length > 1 ? found : [];
 }
 
@@ -49,7 +48,7 @@ export function explainOverlappingBudgets(
 
 /** Notes on a set's PDBs, for `why` and `plan`. */
 export function notesOnBudgets(members: Pick<Snapshot, 'set' | 'pods' | 'budgets'>): Note[] {
-  const budgets = members.budgets?.filter((budget) => !isOfMove(budget)) ?? [];
+  const budgets = members.budgets?.filter((budget) => !isBudgetOfMove(budget)) ?? [];
   const report = reportOnBudgets({ ...members, budgets });
   if (report?.reason === 'ProtectsQuorum') return [report.message];
   if (report?.reason === 'ProtectsLess') {

@@ -1,6 +1,5 @@
 // Explains a set that `ordinal move` is moving or has moved away. From its spec alone, such a set
 // would look healthy.
-import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { runningOrdinalsOf, podNameOf } from '../../../../core/api/ordinal/members.ts';
 import {
@@ -10,9 +9,10 @@ import {
   MOVE_OWNER_ANNOTATION,
   moveRecordOf,
   PLACEHOLDER_FOR_ANNOTATION,
+  resumeArgumentsOf,
   type MoveRecord,
 } from '../../../../core/api/ordinal/move-record.ts';
-import { kubectl, objectArguments, type Command } from '../command.ts';
+import { kubectl, type Command } from '../command.ts';
 import { truncatedListText, makeReason, type Reason } from '../reason.ts';
 
 export function explainMove(set: AnySet): Reason | undefined {
@@ -42,13 +42,6 @@ export function explainMove(set: AnySet): Reason | undefined {
   });
 }
 
-/** A set that moves with its Helm release cannot be resumed alone. */
-function subjectOf(set: AnySet, { release, followedBy }: MoveRecord): string[] {
-  if (followedBy) return [`release/${followedBy}`, '-n', namespaceOf(set)];
-  if (!release) return [...objectArguments(set)];
-  return [`release/${release.name}`, '-n', namespaceOf(set), '--at-once'];
-}
-
 function explainSource(set: AnySet, record: MoveRecord): Reason {
   const pods = (ordinals: readonly number[]) =>
     truncatedListText(ordinals.map((ordinal) => podNameOf(set, ordinal)));
@@ -58,12 +51,7 @@ function explainSource(set: AnySet, record: MoveRecord): Reason {
     moved.length > 0 && `moved so far: ${pods(moved)}`,
     record.stopped && `stopped, and down in both clusters: ${pods(record.stopped.ordinals)}`,
   ];
-  // The form `--to=VALUE` keeps an arbitrary value in the annotation from being parsed as an
-  // option.
-  const resume: Command = {
-    program: 'ordinal',
-    args: ['move', ...subjectOf(set, record), `--to=${record.to}`],
-  };
+  const resume: Command = { program: 'ordinal', args: resumeArgumentsOf(set, record) };
   return makeReason('MoveUnderWay', {
     message: facts.filter(Boolean).join('; '),
     opens: 'if the command is no longer running, resume the move, or reverse it by adding --back:',
