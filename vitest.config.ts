@@ -33,6 +33,7 @@ const LONG_ALONE = [
 /** They are slow, and seldom affected by a change. CI's ordinary run leaves them out. */
 const NIGHTLY = [
   'src/cluster/node/image/store/{crash,random-layers}.test.ts',
+  'test/applications/others.test.ts',
   'test/ci/interrupted.test.ts',
   'test/databases/mongodb/model.test.ts',
   'test/e2e/api/{bad-input,custom-resources,rbac}.test.ts',

@@ -1,0 +1,2 @@
+title: first
+existingSecret: own-key
