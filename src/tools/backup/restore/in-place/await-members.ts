@@ -71,13 +71,15 @@ export async function awaitApplication(
   const { workloads = [] } = members[0] ?? {};
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
   const kinds = new KindFinder(client);
+  const isDeployment = ({ kind }: KubernetesObject) => kind === 'Deployment';
+  // A Deployment has kept running if the backup has no data of its PVCs.
+  const users = claimWorkloads(claims, { live: workloads, stored: [], pods: [] });
+  const isRestored = (workload: KubernetesObject) =>
+    isDeployment(workload) && users.some(({ object }) => object === workload);
   const find = async (pods: readonly Pod[]) => {
     const found: ExpectedPod[] = [];
-    const isDeployment = ({ kind }: KubernetesObject) => kind === 'Deployment';
     const live = workloads.some(isDeployment) ? await listWorkloads(client, subject.namespace) : [];
-    for (const object of workloads.filter(
-      (workload) => isSet(workload) || isDeployment(workload),
-    )) {
+    for (const object of workloads.filter((workload) => isSet(workload) || isRestored(workload))) {
       const present = isSet(object)
         ? await liveSet(client, object)
         : live.find((other) => isDeployment(other) && nameOf(other) === nameOf(object));

@@ -92,7 +92,11 @@ export async function planInPlace(
   const isWanted = (claim: string) => claims.includes(claim);
   const members = await restoredMembers(client, backup, { namespace, workloads, isWanted });
   if (members.length === 0) {
-    throw refuse(`the backup ${backup.name} has none of its data`, 'choose another backup');
+    const action =
+      claims.length > 0
+        ? 'choose another backup'
+        : 'it had no PVC; omit --in-place to restore its missing objects';
+    throw refuse(`the backup ${backup.name} has none of its data`, action);
   }
   const view = await viewNamespace(client, namespace);
   const hasBegun = members.some(
