@@ -47,6 +47,7 @@ const WITH_REASON: Readonly<Record<string, string>> = {
   'src/tools/move/': 'a move retains all PVCs, and refuses to stop a pod whose PVC is terminating',
   'src/tools/owners/': 'it refuses to suspend a set whose scale-down would delete PVCs',
   'src/tools/reassign/': 'it changes PVCs and volumes, and retains the volume meanwhile',
+  'src/tools/stops/': 'it is the gate of backups, restores and moves',
 };
 
 const product = sourceFiles().filter(({ path, isTest }) => COMMANDS.test(path) && !isTest);

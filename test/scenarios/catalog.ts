@@ -53,6 +53,7 @@ import {
   tenDrainsScenario,
 } from './sequences/etcd.ts';
 import { mongodbSequences } from './sequences/mongodb.ts';
+import { precautionScenarios } from './stop-precautions.ts';
 import type { Run } from './suite.ts';
 import { threeNightsScenario } from './three-nights.ts';
 import { twoClusterScenarios } from './two-clusters.ts';
@@ -83,6 +84,7 @@ const written: readonly Scenario[] = [
   ...questionScenarios,
   ...everydayScenarios,
   postgresqlScenario,
+  ...precautionScenarios,
   dashboardBackupsScenario,
   mongodbScenario,
   fencingScenario,

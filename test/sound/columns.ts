@@ -7,7 +7,7 @@ import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { statusError } from '../../src/core/api/meta/status-error.ts';
 import { type AnySet, isSet } from '../../src/core/api/ordinal/any-set.ts';
-import { nodes } from '../../src/core/api/resources.ts';
+import { nodes, serviceAccounts } from '../../src/core/api/resources.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { errorMessage } from '../../src/core/base/errors.ts';
 import { isLoss, type Concern } from '../../src/core/base/pure/concern.ts';
@@ -27,6 +27,7 @@ import { move } from '../../src/tools/move/move.ts';
 import type { PodOperations } from '../../src/tools/move/pod-operations.ts';
 import { reviewDeletion } from '../../src/tools/objects/review-deletion.ts';
 import { hasOwnFilesOnPvc } from '../../src/tools/stops/find-own-files.ts';
+import { StopGate } from '../../src/tools/stops/stop-gate.ts';
 import { Command } from '../simulation/backup/command.ts';
 import type { Site } from '../simulation/backup/site.ts';
 import { Stage } from '../simulation/backup/stage.ts';
@@ -51,6 +52,10 @@ export interface Application {
   readonly isWholeNamespace?: true | undefined;
   /** The objects that run in the namespace of the copy from the start. */
   readonly inStaging?: readonly KubernetesObject[] | undefined;
+  /** Its ServiceAccount is deleted once the pods run. */
+  readonly losesAccount?: true | undefined;
+  /** Its members move together. */
+  readonly isAtOnce?: true | undefined;
   /** The objects that the other cluster has before the move. */
   readonly elsewhere?: readonly KubernetesObject[] | undefined;
   /** The objects as they are edited there before the move back. */
@@ -63,7 +68,7 @@ export interface Outcome {
   readonly warnings: readonly string[];
 }
 
-interface Run extends Pick<Application, 'isWholeNamespace' | 'restoresOnlySet'> {
+interface Run extends Pick<Application, 'isAtOnce' | 'isWholeNamespace' | 'restoresOnlySet'> {
   readonly stage: Stage;
   readonly sites: readonly [Site, Site];
   readonly manifests: readonly KubernetesObject[];
@@ -134,6 +139,7 @@ function podOperations({ sites, command }: Run): PodOperations {
     tryOut: async () => {},
     runHook: async () => {},
     hasOwnFiles: (_, search) => hasOwnFilesOnPvc(command.cluster, search, command.work),
+    gateOf: () => new StopGate(command.cluster, 'move', command.work),
     open: async ({ claims, from, to }) => ({
       look: async (claim) => judgeEmptiness(claim, undefined),
       allow() {},
@@ -165,6 +171,7 @@ const moving =
         operations: podOperations(run),
         clock: systemClock,
         mover: from.name,
+        isAtOnce: run.isAtOnce,
         timeoutMs: 600_000,
         tell: () => {},
       },
@@ -277,6 +284,8 @@ export async function outcomesOf(
       await stage.time.pass(2000);
       await runServers(site, application);
       if (column === columns[0]) await writeFiles(site, application);
+      if (application.losesAccount && column === columns[0])
+        await site.client.resource(serviceAccounts).delete({ namespace, name: 'db' });
       const set = (await site.get(manifests.find(isSet)!)) as AnySet;
       await stage.command(column, { ...optionsOf(site), admit }, async (command) => {
         const call: Column = COLUMNS[column];

@@ -154,6 +154,16 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
       },
     ],
   },
+  'patroni-shared-store': {
+    isAtOnce: true,
+    refusals: [
+      {
+        columns: ['new-name', 'refresh'],
+        text: /share the original's coordination records|state elsewhere would not fit/,
+        reason: 'A copy would use the same keys in that store as the original.',
+      },
+    ],
+  },
   'pg-nfs-dumps': {
     refusals: [
       {
@@ -239,6 +249,7 @@ export const ROWS_OF_TABLE: Readonly<Record<string, Row>> = {
       },
     ],
   },
+  'redis-behind-shell': { writesOnlyDump: true },
   'redis-fixed-primary': { warnings: [ADDRESS, OWN_ADDRESSES] },
   'redis-hashed': SAVES_ON_STOP,
   'redis-no-bgsave': SAVES_ON_STOP,

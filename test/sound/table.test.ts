@@ -6,8 +6,9 @@ import { manifestsOf, ROUTINE, ROWS_OF_TABLE, SOUND_SETS, type Expected } from '
 import { BACKUP_TWINS } from './twins/backups.ts';
 import { MOVE_TWINS } from './twins/moves.ts';
 import { RESTORE_TWINS } from './twins/restores.ts';
+import { STOP_TWINS } from './twins/stops.ts';
 
-const TWINS = { ...BACKUP_TWINS, ...RESTORE_TWINS, ...MOVE_TWINS };
+const TWINS = { ...BACKUP_TWINS, ...RESTORE_TWINS, ...MOVE_TWINS, ...STOP_TWINS };
 
 type Cell = readonly [column: ColumnName, text: string];
 

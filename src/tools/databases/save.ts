@@ -17,6 +17,11 @@ export interface SaveRequest {
   readonly hasHook: boolean;
   readonly signal: AbortSignal;
   readonly timeoutMs: number;
+  /**
+   * The pod is stopped next, so only a server that may miss the signal saves. A primary accepts no
+   * write from then on, for `pauseMs`. A trial only finds out whether that would work.
+   */
+  readonly stop?: { readonly pauseMs: number; readonly isTrial: boolean };
 }
 
 export type SaveOutcome =
@@ -40,11 +45,8 @@ export interface Obstacle {
 
 export interface SaveResult {
   readonly outcome: SaveOutcome;
-  /**
-   * Has the server save and exit. Present if it depends on a save when it stops, and the kubelet's
-   * signal may never reach it.
-   */
-  readonly shutDown?: (signal: AbortSignal) => Promise<unknown>;
+  /** Ends the pause of its writes. */
+  readonly resume?: () => Promise<unknown>;
   /** It has just saved, and the disk may still have the earlier dump under that name. */
   readonly needsFlush?: boolean;
   /** It cannot be made to save now, but nothing shows that it would not save when it stops. */

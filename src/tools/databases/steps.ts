@@ -103,8 +103,23 @@ export interface RefreshedSet {
   readonly mayReach: boolean;
 }
 
-/** How to read and change the coordination records of a database, for a copy. */
+/** What decides who leads is in a store that a move does not bring along. */
+export interface StateElsewhere {
+  /** The host name of that store, if the settings have it. */
+  readonly host: string | undefined;
+  readonly message: string;
+  readonly remedy: string;
+}
+
+/** How to find, read and change the coordination records of a database. */
 export interface RecordRules {
+  /** Its records among the ConfigMaps and Endpoints of a namespace. */
+  readonly among: (set: AnySet, candidates: readonly KubernetesObject[]) => KubernetesObject[];
+  /** For a set that has no records. `objects` have its settings. */
+  readonly elsewhere: (
+    set: AnySet,
+    objects: readonly KubernetesObject[],
+  ) => StateElsewhere | undefined;
   /** The merge patch for a record that the copy keeps. It loses its other records. */
   readonly patchInCopy: (record: KubernetesObject) => object | undefined;
   /** The pods that had every acknowledged write, with the leader first. Most records name none. */

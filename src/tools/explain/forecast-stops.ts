@@ -1,19 +1,22 @@
-// Adds to a forecast the databases that are lost with the pods which the change stops.
+// Adds to a forecast what stands against the stops of a change: lost databases, and next pods that
+// would not work.
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
-import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
-import { daemonSets } from '../../core/api/other-resources.ts';
-import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { deployments, replicaSets, statefulSets } from '../../core/api/resources.ts';
-import { isLoss } from '../../core/base/pure/concern.ts';
+import { nameOf, uidOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { asWarning, isLoss, type Concern } from '../../core/base/pure/concern.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { isUp } from '../../core/workload/plan/working-pods.ts';
 import { confirmFindings } from '../stops/confirm-findings.ts';
 import { stateOf } from '../stops/plan/finding-states.ts';
 import { isLostDatabase, stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
-import { readDatabasePods } from '../stops/review-stops.ts';
+import { WORKLOADS } from '../stops/read-workload.ts';
+import { readDatabasePods, readPodsWithClaims } from '../stops/review-stops.ts';
+import { StopGate } from '../stops/stop-gate.ts';
+import { refusalAfterChange, successorOf } from './ask-next-pods.ts';
 import type { SetChangeForecast } from './forecast-set-change.ts';
+import type { ClusterFacts } from './plan/facts.ts';
+import { podsOf } from './plan/pods/owned-pods.ts';
 import { isConcern, type Note } from './plan/reason.ts';
 
 interface Change {
@@ -42,13 +45,42 @@ export async function withLostDatabases<T extends Effects>(
   };
 }
 
-const WORKLOADS: readonly ResourceDefinition[] = [
-  statefulSets,
-  ordinalSets,
-  deployments,
-  daemonSets,
-  replicaSets,
-];
+interface Replacement extends Change {
+  readonly wanted: KubernetesObject;
+  /** The objects that are applied together with it. */
+  readonly manifests: readonly KubernetesObject[];
+}
+
+/**
+ * What stands against the pods that a new template brings, as `refusedPods` for the forecast of a
+ * set, and as warnings. A ready pod stands for all, so a workload that is down is not delayed.
+ */
+export async function reviewNextPods(client: Client, change: Replacement, facts?: ClusterFacts) {
+  const { live, wanted, changes, manifests } = change;
+  const isReplaced = live && changes.some(({ field }) => field.startsWith('spec.template'));
+  if (!isReplaced) return { warnings: [] };
+  const pods = facts ? podsOf(live, facts) : await readPodsWithClaims(client, live);
+  const pod = pods.findLast(isUp);
+  if (!pod) return { warnings: [] };
+  const refusal = await refusalAfterChange(client, { pod, wanted }, manifests);
+  const gate = new StopGate({ client }, 'request');
+  const reasons = await gate.judge({ pod, next: successorOf(pod, wanted), refusal });
+  // The controller of an OrdinalSet asks the same question, and then stops no pod.
+  const isStopped = refusal !== undefined && live.kind !== 'OrdinalSet';
+  return {
+    warnings: reasons
+      .filter(({ rule }) => rule !== 'not-admitted' || isStopped)
+      .map(({ rule, message, remedy }) => asWarning(rule, message, { remedy })),
+    refusedPods: isStopped ? new Map([[uidOf(live), refusal]]) : undefined,
+  };
+}
+
+export function withWarnings<T extends Effects>(effects: T, more: readonly Concern[]): T {
+  const { notes = [], warnings = [] } = effects;
+  return more.length === 0
+    ? effects
+    : { ...effects, notes: [...notes, ...more], warnings: [...warnings, ...more] };
+}
 
 /**
  * Looks at the PVCs of the pods that a forecast stops, and corrects what it says about their

@@ -19,7 +19,7 @@ import { notesOnNewBudget } from './forecast-budget.ts';
 import { withNextStartWarnings } from './forecast-next-start.ts';
 import { changedConfigKeys, withRestartWarnings } from './forecast-restarts.ts';
 import { forecastSetChange, setKindOf, type SetChangeForecast } from './forecast-set-change.ts';
-import { withLostDatabases } from './forecast-stops.ts';
+import { reviewNextPods, withLostDatabases, withWarnings } from './forecast-stops.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
 import type { ConfigKey } from './plan/forecast/start-time-config.ts';
@@ -254,12 +254,16 @@ async function forecastEffects(
     const steps = await stepsToOtherClass(client, live, changes);
     return steps.length > 0 ? { ...known, wayAround: steps.map(write) } : known;
   }
+  const replacement = { live, wanted, changes: isTaken ? changes : [], manifests };
   if (!kindOfSet) {
+    const { warnings } = await reviewNextPods(client, replacement);
     const losses = live && isTaken ? await notesOnClaims(client, live, changes) : [];
     const isBudget = isTaken && placed.kind === 'PodDisruptionBudget';
     const notes = isBudget ? await notesOnNewBudget(client, wanted) : losses;
     const own: OwnForecast = notes.length > 0 ? { ...known, notes, losses } : known;
-    return isTaken ? await withLostDatabases(client, { live, changes }, own) : own;
+    return isTaken
+      ? await withLostDatabases(client, replacement, withWarnings(own, warnings))
+      : own;
   }
   if (live && known.change === 'none') {
     return {
@@ -277,6 +281,7 @@ async function forecastEffects(
     if (obstacle !== undefined) return obstacle === refusal ? known : { ...known, notes: [note] };
   }
   const { facts } = await readClusterFacts({ client, namespace, nowMs, forPodsToCome: true });
+  const { warnings, refusedPods } = await reviewNextPods(client, replacement, facts);
   const change = {
     live,
     wanted: refusal === undefined ? wanted : asRecreated(placed, nowMs),
@@ -285,12 +290,13 @@ async function forecastEffects(
   const ofSet = await forecastSetChange(change, {
     client,
     kind: kindOfSet,
-    facts,
+    facts: { ...facts, refusedPods },
     write,
     manifests,
     pruned,
   });
-  return withSetForecast(known, await withLostDatabases(client, { live, changes }, ofSet), placed);
+  const effects = await withLostDatabases(client, { live, changes }, ofSet);
+  return withSetForecast(known, withWarnings(effects, warnings), placed);
 }
 
 function withSetForecast(known: OwnForecast, ofSet: SetChangeForecast, set: KubernetesObject) {
@@ -317,19 +323,24 @@ export async function forecastChange(
   const change = changeOf({ isRefused: false, isThere: true, changes });
   const known = { change, fields: maskSecrets(changes, live) };
   const place = { object: `${live.kind}/${nameOf(live)}`, namespace };
+  const replacement = { live, wanted, changes, manifests: [] };
   if (!kind) {
+    const next = await reviewNextPods(client, replacement);
     const losses = await notesOnClaims(client, live, changes);
     const effects = await withLostDatabases(client, { live, changes }, { notes: losses, losses });
-    return { ...place, ...known, ...writeNotes(effects, write) };
+    return { ...place, ...known, ...writeNotes(withWarnings(effects, next.warnings), write) };
   }
-  const facts = given ?? (await readMemberFacts(live, { client, nowMs: clock.now() }));
+  const read = given ?? (await readMemberFacts(live, { client, nowMs: clock.now() }));
+  const next = await reviewNextPods(client, replacement, read);
+  const facts = { ...read, refusedPods: next.refusedPods };
   const sets = {
     live: withoutNullFields(live),
     wanted: withoutNullFields(wanted),
     isQuick: !given,
   };
   const ofPods = await forecastSetChange(sets, { client, kind, facts, write, manifests: [] });
-  const ofSet = await withLostDatabases(client, { live, changes }, ofPods);
+  const warned = withWarnings(ofPods, next.warnings);
+  const ofSet = await withLostDatabases(client, { live, changes }, warned);
   return { ...place, ...withSetForecast(known, ofSet, live), ...writeNotes(ofSet, write) };
 }
 

@@ -27,6 +27,7 @@ import { listAll } from '../../core/client/list-all.ts';
 import { withoutLostVolumes } from '../../core/client/lost-volumes.ts';
 import { withSetDefaults } from '../../statefulset/controller/plan/observed-set.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
+import { readRefusedPods } from './ask-next-pods.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
 import type { ClusterFacts } from './plan/facts.ts';
 import { neededAtNextStart } from './plan/pods/next-start.ts';
@@ -107,6 +108,7 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
     replicaLogs: WITH_DATABASES.includes(kind)
       ? readReplicaLogs(client, { sets, pods: name === undefined ? base.facts.pods : asked })
       : undefined,
+    refusedPods: readRefusals(question, { ...base.facts, ...lists, sets }),
     roles: ordinal.some(isDividedSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
     releasedVolumes: readReleased(question, base.facts),
@@ -145,6 +147,14 @@ const WITH_DATABASES: readonly (ExplainedKind | undefined)[] = [
 
 const readDatabases = ({ client, kind }: FactsRequest, asked: readonly Pod[]) =>
   WITH_DATABASES.includes(kind) ? readDataOutside(client, asked) : undefined;
+
+function readRefusals({ client, kind, name }: FactsRequest, facts: ClusterFacts) {
+  const all: KubernetesObject[] = [...(facts.sets ?? []), ...(facts.deployments ?? [])];
+  const workloads = all.filter(
+    (one) => (kind ?? one.kind) === one.kind && (name ?? nameOf(one)) === nameOf(one),
+  );
+  return readRefusedPods(client, workloads, facts);
+}
 
 const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
   undefined,

@@ -26,6 +26,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { Concern } from '../../core/base/pure/concern.ts';
 import { type Warn } from '../../core/base/pure/warning.ts';
 import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
+import { checkRecords } from './bring-records.ts';
 import { copyRequestOf } from './copy-order.ts';
 import { refuseLostDatabases } from './lost-databases.ts';
 import { concernsOf, warningsAmong } from './plan/concerns.ts';
@@ -119,6 +120,7 @@ export async function checkAdmission(
   for (const ordinal of membersOf(record)) {
     await operations.checkAdmission(copyRequestOf({ from, to, record }, ordinal));
   }
+  await checkRecords(route.to, survey.members.records ?? []);
   const obstacle =
     !options.isReversal &&
     (await podQuotaObstacle({ from, to, record }, membersOf(record), demand));

@@ -19,6 +19,7 @@ import {
   type MoveSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
+import { deleteSparePod } from '../stops/stop-gate.ts';
 import { releaseClaims } from './keep-claims.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
@@ -26,7 +27,7 @@ import { COPIED_FROM_ANNOTATION } from './plan/new-objects.ts';
 import { schedulingGatePatch } from './plan/placeholders.ts';
 import { overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
 import type { SideView, MoveView } from './plan/view.ts';
-import { changeSet, deletePod, type MoveCluster } from './site.ts';
+import { changeSet, type MoveCluster } from './site.ts';
 
 /**
  * Finishes the move. It may return before it is done, in which case the caller reads both sets
@@ -95,7 +96,7 @@ export async function finishMoveAtSource(
 
 async function release(site: MoveCluster, side: SideView, record: MoveRecord): Promise<void> {
   await releaseBudgetAndClaims(site, side, record);
-  for (const pod of side.placeholders) await deletePod(site, pod);
+  for (const pod of side.placeholders) await deleteSparePod(site.client, pod);
 }
 
 /** Removes the PodDisruptionBudget of the move, and its owner references on PVCs. */

@@ -35,7 +35,7 @@ import type { SetName } from '../backup/objects/set-name.ts';
 import { stepsFor } from '../databases/databases.ts';
 import { warnOfEmptyVolumes } from '../stops/find-any-file.ts';
 import { hasOwnFilesOnPvc } from '../stops/find-own-files.ts';
-import { findStrayDatabases } from '../stops/find-stray-databases.ts';
+import { StopGate } from '../stops/stop-gate.ts';
 import { COPIES_FOR_LABEL } from './plan/claim-users.ts';
 import type { VolumeCopySession, CopyRequest, PodOperations } from './pod-operations.ts';
 import type { MoveCluster } from './site.ts';
@@ -83,7 +83,7 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
       const copies = order.claims.length > 0;
       if (copies) await planHelper(order.from.site.client, send, options);
       await checkTarget(
-        order.to,
+        order,
         { namespace: set.namespace, helper: copies ? receive : undefined },
         options,
       );
@@ -100,7 +100,7 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
       }
     },
     hasOwnFiles: (site, search) => hasOwnFilesOnPvc(clusterOf(site), search, options),
-    findStrayDatabases: (site, members) => findStrayDatabases(clusterOf(site), members, options),
+    gateOf: (site) => new StopGate(clusterOf(site), 'move', options),
     async pauseWrites(site, pod) {
       for (const pause of stepsFor('pauseWrites')) await pause(clusterOf(site), pod, options);
     },

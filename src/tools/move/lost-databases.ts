@@ -1,5 +1,5 @@
 // Refuses a move that would lose a database, because only the data of PVCs is copied.
-import { isControlledBy, nameOf } from '../../core/api/meta/object.ts';
+import { controllerOf, isControlledBy, nameOf } from '../../core/api/meta/object.ts';
 import { ordinalOf } from '../../core/api/ordinal/pod-identity.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
@@ -7,6 +7,7 @@ import { actionsOn, type PodWithDataOutside } from '../stops/plan/finding-states
 import { hasFilesToLose, lossOnStop } from '../stops/plan/lost-data.ts';
 import { stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
+import { StopGate } from '../stops/stop-gate.ts';
 import { warningsAmong } from './plan/concerns.ts';
 import type { SideView } from './plan/view.ts';
 import type { PodOperations } from './pod-operations.ts';
@@ -19,7 +20,7 @@ import type { MoveCluster } from './site.ts';
 export async function refuseLostDatabases(
   site: MoveCluster,
   { set, pods, claims, group }: SideView,
-  operations: Partial<Pick<PodOperations, 'hasOwnFiles' | 'findStrayDatabases'>> = {},
+  operations: Partial<Pick<PodOperations, 'hasOwnFiles' | 'gateOf'>> = {},
 ): Promise<readonly string[]> {
   const examined: PodWithDataOutside[] = [];
   const members = group?.pods ?? pods.filter((pod) => isControlledBy(pod, set));
@@ -39,7 +40,14 @@ export async function refuseLostDatabases(
       : '; a dry run does not look for its files on the PVC';
     throw new OrdinalError('ORD_MOVE_REFUSED', message, { action: remedy + unseen });
   }
-  const [stray] = (await operations.findStrayDatabases?.(site, members)) ?? [];
-  if (stray) throw new OrdinalError('ORD_MOVE_REFUSED', stray.message, { action: stray.remedy });
-  return warningsAmong(stopLossesOf(examined, 'move'));
+  const gate = gateOf(site, operations);
+  const reasons = await gate.search(members);
+  // The next pod of each member is the same one, in the other cluster.
+  const samples = new Map(members.map((pod) => [controllerOf(pod)?.uid, pod]));
+  for (const pod of samples.values()) reasons.push(...(await gate.judge({ pod, next: pod })));
+  gate.enforce(reasons.filter(({ isRefusal }) => isRefusal));
+  return warningsAmong([...stopLossesOf(examined, 'move'), ...reasons]);
 }
+
+export const gateOf = (site: MoveCluster, operations: Pick<PodOperations, 'gateOf'>) =>
+  operations.gateOf?.(site) ?? new StopGate({ client: site.client }, 'move');

@@ -1,6 +1,6 @@
 // Moves a set in a loop: read both clusters, then take one step. A set of a Helm release that moves
 // as a whole also reads the records of the other sets, which may hold a step back.
-import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isConflict, isForbidden, isInvalid } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -19,6 +19,7 @@ import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import { monotonicMs } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { beginMove, reversing } from './begin.ts';
+import { bringRecords } from './bring-records.ts';
 import { endDesertedMove } from './deserted-move.ts';
 import { finishMove, releaseBudgetAndClaims } from './finish-move.ts';
 import { changeWorkloads } from './group/change-workloads.ts';
@@ -26,6 +27,7 @@ import { finishGroupMove } from './group/finish-group.ts';
 import { readPartView } from './group/read-group.ts';
 import { protectClaims } from './keep-claims.ts';
 import { moveBusyError } from './lock.ts';
+import { MemberStops } from './member-stops.ts';
 import { moveRefusalError, partOfReleaseError, reversedMove } from './move-messages.ts';
 import type { FinishedMove, MoveOptions } from './move-options.ts';
 import {
@@ -41,17 +43,10 @@ import { drainBlockingBudget } from './plan/new-objects.ts';
 import { nextMoveStep } from './plan/next-step.ts';
 import { placeholderPodFor } from './plan/placeholders.ts';
 import { nextReleaseStep, type ReleaseView } from './plan/release-step.ts';
-import { patchOfFields, overriddenFieldsPatch } from './plan/shape.ts';
+import { patchOfFields } from './plan/shape.ts';
 import type { MoveStep, MoveView, WorkloadStep } from './plan/view.ts';
 import type { ReleaseParty } from './release-party.ts';
-import {
-  changeSet,
-  deletePod,
-  patchSet,
-  readSideView,
-  assertSetUnchanged,
-  type MoveCluster,
-} from './site.ts';
+import { changeSet, patchSet, readSideView, assertSetUnchanged, type MoveCluster } from './site.ts';
 import { VolumeTransfer } from './volume-transfer.ts';
 import { MovePoller } from './waiter.ts';
 
@@ -90,8 +85,7 @@ export class Mover {
   #waiter: MovePoller;
   /** The UIDs of the sets that were seen with this command's mover ID. */
   readonly #taken = new Set<string>();
-  /** The UIDs of the pods whose writes were paused. */
-  readonly #paused = new Set<string>();
+  readonly #stops: MemberStops;
   #isFenced = false;
   #handedOver: { uid: string; atMs: number } | undefined;
   #copyFailures = 0;
@@ -106,6 +100,7 @@ export class Mover {
     this.#options = options;
     this.#waiter = this.#waiterFor(options);
     this.carrier = new VolumeTransfer(options);
+    this.#stops = new MemberStops(options);
   }
 
   async run(): Promise<FinishedMove> {
@@ -291,7 +286,8 @@ export class Mover {
         // unschedulable, kube-scheduler would take five minutes to retry.
         if (hasRequiredAntiAffinity(view[step.side].set)) await carrier.close();
       } else carrier.doubt();
-      await this.#pauseWrites(sites[step.side], view[step.side].pods, view.record);
+      if (step.type === 'shape' && step.warning) this.#options.warn(step.warning);
+      return await this.#stops.carryOut(sites[step.side], view, step);
     }
     if ('warning' in step && step.warning) this.#options.warn(step.warning);
     if (step.type === 'end') await (view.record.group ? finishGroupMove : finishMove)(sites, view);
@@ -303,29 +299,13 @@ export class Mover {
     else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
     else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.transfer);
-    else if (step.type === 'shape') {
-      const { set } = view[step.side];
-      await changeSet(sites[step.side], set, { spec: overriddenFieldsPatch(set, step.shape) });
-    } else if (step.type === 'hold-drains' || step.type === 'keep-claims') {
+    else if (step.type === 'hold-drains' || step.type === 'keep-claims') {
       await this.#hold(sites[step.side], view, step);
     } else if (step.type === 'tell-joined') {
       const { resourceVersion } = view.away.set.metadata;
       const body = { metadata: { resourceVersion }, status: { members: step.members } };
       await patchSet(sites.away, view.away.set, { body, subresource: 'status' });
-    } else if (step.type === 'delete-pod') await deletePod(sites[step.side], step.pod);
-    else if ('record' in step) await this.#write(sites, view, step);
-  }
-
-  /** Comes after the stop of the Sentinels, which would take a paused primary for a failed one. */
-  async #pauseWrites(site: MoveCluster, members: readonly Pod[], { release, stopped }: MoveRecord) {
-    if (!stopped || !release?.sentinelsStopFirst || this.#options.signal.aborted) return;
-    const running = members.filter(
-      (pod) => pod.status?.phase === 'Running' && !this.#paused.has(uidOf(pod)),
-    );
-    await Promise.all(
-      running.map(async (pod) => this.#options.operations.pauseWrites?.(site, pod)),
-    );
-    for (const pod of running) this.#paused.add(uidOf(pod));
+    } else if ('record' in step) await this.#write(sites, view, step);
   }
 
   async #createPlaceholder(
@@ -392,7 +372,10 @@ export class Mover {
     if (action === 'start' && step.workloads.some(hasRequiredAntiAffinity))
       await this.carrier.close();
     if (action === 'replace') await this.#bringObjects(sites, view, otherSide(side));
-    await changeWorkloads(sites, view, { ...step, mover: this.#options.mover });
+    const change = () => changeWorkloads(sites, view, { ...step, mover: this.#options.mover });
+    await (action === 'stop'
+      ? this.#stops.stopWorkloads(sites[side], { view, step }, change)
+      : change());
   }
 
   async #copyUpdate(sites: MoveInProgress['sites'], view: MoveView, fields: readonly string[]) {
@@ -411,6 +394,7 @@ export class Mover {
     const { type, record } = step;
     const transfer = 'transfer' in step ? step.transfer : undefined;
     if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
+    if (type === 'give' && transfer && !record.group) await bringRecords(sites, view, transfer);
     if (type !== 'mark-copied') this.#refusedPlaceholders = [];
     const annotations = { [MOVE_ANNOTATION]: moveRecordText(record) };
     // A copy is valid only for one transfer and one stop of the members. It is dropped before the

@@ -6,7 +6,7 @@ import type { EmptinessResult } from '../../core/volume-guard/plan/judge-emptine
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { HookRun } from '../../core/workload/run-hook.ts';
 import type { FileSearch } from '../stops/find-own-files.ts';
-import type { StopObjection } from '../stops/plan/stop-facts.ts';
+import type { StopGate } from '../stops/stop-gate.ts';
 import type { MoveCluster } from './site.ts';
 
 export interface CopyEndpoint {
@@ -56,8 +56,8 @@ export interface PodOperations {
   tryOut(order: CopyRequest): Promise<void>;
   /** Whether the running database has its files on the PVCs. */
   readonly hasOwnFiles: (site: MoveCluster, search: FileSearch) => Promise<boolean>;
-  /** Looks into the pods whose PVCs are empty, for database files that a stop would erase. */
-  findStrayDatabases?(site: MoveCluster, pods: readonly Pod[]): Promise<readonly StopObjection[]>;
+  /** A gate that can look into the pods and prepare them. Absent if they run no programs. */
+  gateOf?(site: MoveCluster): StopGate;
   /** Lets the replicas of a Redis primary in this pod get its last write, before all stop. */
   pauseWrites?(site: MoveCluster, pod: Pod): Promise<void>;
   /** Nothing is written before the first pass. */

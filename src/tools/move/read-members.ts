@@ -6,10 +6,13 @@ import {
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isUp } from '../../core/workload/plan/working-pods.ts';
 import { stepsFor } from '../databases/databases.ts';
 import { replicaSetsOf, voterRoleOf } from '../members/plan/companions.ts';
 import { membershipOf } from '../members/plan/membership.ts';
 import { titleOfWatcher, type Watcher } from '../members/plan/sentinels.ts';
+import { servicesOf } from '../members/plan/service-hosts.ts';
+import { readRecords } from './bring-records.ts';
 import type { Bond, PreMoveState } from './plan/pre-move-state.ts';
 import { hasMembers, workloadsBeside } from './plan/release-parts.ts';
 import type { SideView } from './plan/view.ts';
@@ -36,7 +39,10 @@ export async function readMembers(
   const voterRole = voterRoleOf(set, objects);
   const guess =
     watcher && namesMember ? `${titleOfWatcher(watcher)} may fail over between them` : undefined;
+  const records = await readRecords(site, set);
   return {
+    records,
+    stateElsewhere: records.length === 0 && pods.some(isUp) ? stateOf(set, near) : undefined,
     dependence: dependence ?? guess,
     namesMember,
     electionRole,
@@ -46,6 +52,15 @@ export async function readMembers(
     bond: bondOf(set, { watcher, role: voterRole }, sets),
     replicaSets: replicaSetsOf(set, sets.filter(hasMembers), all),
   };
+}
+
+function stateOf(set: AnySet, { objects, all, sets }: Surroundings) {
+  const state = stepsFor('records')
+    .map(({ elsewhere }) => elsewhere(set, objects))
+    .find(Boolean);
+  const services = workloadsBeside(set, sets).flatMap((other) => servicesOf(other, all));
+  const labels = state?.host?.split('.') ?? [];
+  return state && { ...state, isInRelease: services.some(({ name }) => labels.includes(name)) };
 }
 
 function bondOf(

@@ -127,12 +127,6 @@ export async function patchSet(
   }
 }
 
-export async function deletePod({ client }: MoveCluster, pod: Pod): Promise<void> {
-  const name = namespacedName(pod);
-  const preconditions = { uid: uidOf(pod) };
-  await client.resource(pods).delete(name, { preconditions }).catch(ignoring(isNotFound));
-}
-
 /** While members are stopped, this is polled often and reads only their objects. */
 export async function readSideView(
   { client }: MoveCluster,

@@ -1,24 +1,30 @@
 // Asks the target cluster whether it admits a member and its helper pod, before anything is
 // changed.
-import type { PodTemplateSpec } from '../../core/api/generated/types.ts';
 import { ignoring, isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { priorityClasses } from '../../core/api/other-resources.ts';
+import { serviceAccounts } from '../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { podAdmissionRefusal } from '../../core/volume-copy/admission.ts';
+import type { ObjectName } from '../../core/client/client.ts';
 import { planHelper, type HelperRequest } from '../../core/volume-copy/helper-job.ts';
 import { newJobName } from '../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
-import type { CopyEndpoint } from './pod-operations.ts';
+import { refusalOfNextPod } from '../stops/ask-admission.ts';
+import { withVolumes } from '../stops/plan/next-admission.ts';
+import type { CopyRequest } from './pod-operations.ts';
+import type { MoveCluster } from './site.ts';
 
-/**
- * Matches the error about a missing ServiceAccount, which is ignored because the move copies the
- * ServiceAccount.
- */
-const LACKS_ACCOUNT = /serviceaccount ".*" not found/;
+const hasAccount = ({ client }: MoveCluster, name: ObjectName) =>
+  client
+    .resource(serviceAccounts)
+    .get(name)
+    .then(
+      () => true,
+      (error: unknown) => (isNotFound(error) ? false : ignoring(isForbidden)(error)),
+    );
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED` with the server's reason. */
 export async function checkTarget(
-  { site, member, isActive }: CopyEndpoint,
+  { from, to: { site, member, isActive } }: Pick<CopyRequest, 'from' | 'to'>,
   { namespace, helper }: { namespace: string; helper: HelperRequest | undefined },
   work: OperationContext,
 ): Promise<void> {
@@ -42,11 +48,25 @@ export async function checkTarget(
         throw isNotFound(error) ? refuse(`it has no PriorityClass ${name}`) : error;
       });
   }
+  const { metadata, spec } = withVolumes(member.template);
+  const account = { namespace, name: spec?.serviceAccountName || 'default' };
+  const isLacking = account.name !== 'default' && (await hasAccount(site, account)) === false;
+  if (isActive && isLacking && (await hasAccount(from.site, account)) === false) {
+    const message = `${site.name} cannot run ${member.name}: neither cluster has its ServiceAccount ${account.name}`;
+    throw new OrdinalError('ORD_MOVE_REFUSED', message, { action: 'create it first' });
+  }
   try {
-    const target = { namespace, name: newJobName() };
-    const refusal =
-      isActive && (await podAdmissionRefusal(client, withVolumes(member.template), target));
-    if (refusal && !LACKS_ACCOUNT.test(refusal.message)) throw refuse(refusal.message, refusal);
+    // The move brings the ServiceAccount, and the server would judge nothing else without it.
+    const withoutAccount = isLacking && { serviceAccountName: '', serviceAccount: '' };
+    const next = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { ...metadata, namespace, name: newJobName() },
+      spec: { ...spec!, ...withoutAccount },
+    };
+    const refusal = isActive && (await refusalOfNextPod(client, next));
+    // A new namespace gets its default ServiceAccount only after a moment.
+    if (refusal && !/serviceaccount ".*" not found/.test(refusal)) throw refuse(refusal);
     if (helper) await planHelper(client, helper, work);
   } catch (error) {
     if (error instanceof OrdinalError && error.code === 'ORD_HELPER_POD') {
@@ -55,19 +75,4 @@ export async function checkTarget(
     // A namespace that does not exist yet has no policies.
     if (!isNotFound(error)) throw error;
   }
-}
-
-/**
- * Adds the volumes of the claim templates, which containers mount but the pod template does not
- * list.
- */
-export function withVolumes({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
-  const { containers = [], initContainers = [], volumes = [] } = spec ?? {};
-  const mounted = [...containers, ...initContainers]
-    .flatMap(({ volumeMounts = [], volumeDevices = [] }) => [...volumeMounts, ...volumeDevices])
-    .map(({ name }) => name);
-  const claims = [...new Set(mounted)]
-    .filter((name) => !volumes.some((volume) => volume.name === name))
-    .map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
-  return { metadata, spec: { ...spec, containers, volumes: [...volumes, ...claims] } };
 }

@@ -5,12 +5,12 @@ import { isOfflineMember } from '../../core/api/ordinal/move-record.ts';
 import { pods } from '../../core/api/resources.ts';
 import { newJobName } from '../../core/volume-copy/leased-job.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
+import { withVolumes } from '../stops/plan/next-admission.ts';
 import type { CopyRoute } from './copy-order.ts';
 import { replicasOf } from './plan/group/copies.ts';
 import type { Obstacle } from './plan/pre-move-state.ts';
 import { newQuotaDemand, podQuotaRefusalOf } from './plan/quota.ts';
 import { readSideView } from './site.ts';
-import { withVolumes } from './target-admission.ts';
 import { readQuotas } from './target-claims.ts';
 
 /** A dry run is not charged to a quota, so the server judges each pod only by itself. */

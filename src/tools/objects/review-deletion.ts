@@ -5,6 +5,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { groupKindOf } from '../lint/plan/object-names.ts';
 import { stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
+import { outagesAfterDeletion } from '../stops/review-requested.ts';
 import { examineStops, readDatabasePods } from '../stops/review-stops.ts';
 import { fatesAfterDeletion } from './plan/claim-fates.ts';
 import { reviewData, distinct, unfinishedCheck, type DataReview } from './review-data.ts';
@@ -24,7 +25,11 @@ export async function reviewDeletion(
   );
   const pods = targets.filter((object): object is Pod => groupKindOf(object) === '/Pod');
   try {
-    const concerns = [...review.concerns, ...stopLossesOf(await examineStops(cluster, pods))];
+    const [examined, outages] = await Promise.all([
+      examineStops(cluster, pods),
+      outagesAfterDeletion(client, pods),
+    ]);
+    const concerns = [...review.concerns, ...stopLossesOf(examined), ...outages];
     for (const workload of orphans ? [] : targets) {
       const found = await readDataOutside(client, await readDatabasePods(client, workload));
       concerns.push(...stopLossesOf(found, 'delete'));

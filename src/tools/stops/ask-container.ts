@@ -11,22 +11,43 @@ const SEARCH_MS_MAX = 60_000;
 const HAS_TOOLS = 'find / -prune -exec stat -c %Y {} + >/dev/null && find / -quit';
 const END = 'end-of-search';
 
+interface Question {
+  readonly pod: Pod;
+  readonly container: Container;
+  readonly script: string;
+}
+
+type Work = Pick<OperationContext, 'signal'>;
+
 /**
  * Returns the lines that the script prints, or undefined if it did not run to its end. It throws
  * only if the operation is aborted.
  */
-export async function askContainer(
+export async function askContainer(cluster: OpenCluster, question: Question, work: Work) {
+  const answer = await searchContainer(cluster, question, work);
+  return answer === 'timed-out' ? undefined : answer;
+}
+
+/** The same, but it tells a script that ran out of time from one that cannot run. */
+export async function searchContainer(
   cluster: OpenCluster,
-  { pod, container, script }: { pod: Pod; container: Container; script: string },
-  { signal }: Pick<OperationContext, 'signal'>,
-): Promise<string[] | undefined> {
+  {
+    pod,
+    container,
+    script,
+    timeoutMs = SEARCH_MS_MAX,
+  }: Question & { timeoutMs?: number | undefined },
+  { signal }: Work,
+): Promise<string[] | 'timed-out' | undefined> {
+  const limit = withTimeout(signal, timeoutMs);
   const outcome = await execIn(cluster, {
     namespace: namespaceOf(pod),
     pod: nameOf(pod),
     container: container.name,
     command: ['sh', '-c', `${HAS_TOOLS} && { ${script}; echo ${END}; }`],
-    signal: withTimeout(signal, SEARCH_MS_MAX),
+    signal: limit,
   }).catch(() => signal.throwIfAborted());
   const lines = outcome?.stdout.toString().trim().split('\n');
-  return lines?.pop() === END ? lines : undefined;
+  if (lines?.pop() === END) return lines;
+  return limit.aborted ? 'timed-out' : undefined;
 }

@@ -39,7 +39,7 @@ export async function confirmFindings(
 }
 
 /** A PVC that cannot be read is not examined, whatever the cause. */
-async function readBoundClaims({ client }: OpenCluster, pod: Pod) {
+export async function readBoundClaims({ client }: Pick<OpenCluster, 'client'>, pod: Pod) {
   const api = client.resource(persistentVolumeClaims);
   const namespace = namespaceOf(pod);
   const claims = await Promise.all(

@@ -1,5 +1,6 @@
 // Each container is a folder with BusyBox, in which the real scripts run on real files.
 import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -7,7 +8,7 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { skipWithout } from '../../cluster/node/runtime/needs-tools.fixture.ts';
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
-import { findStrayDatabases } from './find-stray-databases.ts';
+import { findStrayDatabase } from './find-stray-databases.ts';
 
 /** It needs user namespaces, and a BusyBox that runs without libraries. */
 const CAN_CHANGE_ROOT = `root=$(mktemp -d); cp "$(command -v busybox)" "$root"
@@ -67,9 +68,10 @@ function setUp(given: Partial<Container>[] = [{}], runtime = 'containerd') {
     losses: async (
       cluster: Partial<OpenCluster> = { exec },
       signal = new AbortController().signal,
+      timeoutMs?: number,
     ) => {
-      const found = await findStrayDatabases(cluster as OpenCluster, [pod], { signal });
-      return found.map(({ message }) => message);
+      const found = await findStrayDatabase(cluster as OpenCluster, { pod, timeoutMs }, { signal });
+      return found ? [found.message] : [];
     },
   };
 }
@@ -81,7 +83,7 @@ test.for(['/var/lib/notes.db', "/tmp/it's my notes", '/data2/notes'])(
     sqlite(path);
     write('/data/lost+found/#12');
     expect(await losses()).toEqual([
-      `pod db-0 loses its data when it stops, because it has no file on a PVC, and its container app has database files outside its volumes: ${path}`,
+      `pod db-0 loses its data when it stops, because it has no data on a PVC, and its container app has database files outside its volumes: ${path}`,
     ]);
   },
 );
@@ -169,4 +171,21 @@ test('a look that fails refuses nothing, and only an abort is thrown', async () 
   const forbidden = { exec: () => Promise.reject(new Error('pods/exec is forbidden')) };
   expect(await losses(forbidden)).toEqual([]);
   await expect(losses(forbidden, AbortSignal.abort(new Error('ended')))).rejects.toThrow('ended');
+});
+
+test('a PVC with only empty files is empty', async () => {
+  const { sqlite, place, losses } = setUp();
+  sqlite('/var/lib/notes.db');
+  fs.writeFileSync(place('/data/lock'), '');
+  expect(await losses()).toHaveLength(1);
+});
+
+test('a search that runs out of time has not passed', async () => {
+  const { losses } = setUp();
+  const exec: OpenCluster['exec'] = async ({ command, signal }) => {
+    if (command.at(-1)?.includes('SQLite')) await once(signal!, 'abort');
+    signal?.throwIfAborted();
+    return { exitCode: 0, stdout: Buffer.from('end-of-search'), stderr: Buffer.alloc(0) };
+  };
+  expect(await losses({ exec }, undefined, 1)).toEqual([expect.stringMatching(/ran out of time/)]);
 });

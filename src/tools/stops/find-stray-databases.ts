@@ -1,7 +1,6 @@
 // Finds the database files of any program that a stop would erase, because they are in its
 // container while its PVCs are empty. An empty PVC alone is no loss, and neither are scratch files.
 import { containerStatusOf } from '../../core/api/core/pod/container-status.ts';
-import { HOST_FALLBACK_ID, HOST_IMAGE } from '../../core/api/core/pod/host-programs.ts';
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
@@ -9,13 +8,10 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { serversOfPod } from '../catalog/plan/data/servers.ts';
 import { allContainers, mountsOf, podWorkloadOf } from '../catalog/plan/data/workload.ts';
-import { askContainer } from './ask-container.ts';
+import { askContainer, searchContainer } from './ask-container.ts';
+import { runsHostPrograms } from './plan/floating-tag.ts';
 import type { StopObjection } from './plan/stop-facts.ts';
 import { anyFileScript, strayFilesScript } from './plan/stray-files.ts';
-
-interface StrayDatabase extends StopObjection {
-  readonly pod: Pod;
-}
 
 type Work = Pick<OperationContext, 'signal'>;
 
@@ -23,39 +19,41 @@ type Work = Pick<OperationContext, 'signal'>;
 const START_DELAY_MS_MAX = 5000;
 
 /**
- * Returns a loss for each pod that has such files. It only reads, and creates no helper pod. A look
- * that fails finds nothing, so it throws only if the operation is aborted.
+ * It only reads, and creates no helper pod. A search that runs out of time objects with a guess.
+ * One that cannot run finds nothing, so it throws only if the operation is aborted.
  */
-export async function findStrayDatabases(
+export async function findStrayDatabase(
   cluster: OpenCluster,
-  pods: readonly Pod[],
+  { pod, timeoutMs }: { pod: Pod; timeoutMs?: number | undefined },
   work: Work,
-): Promise<StrayDatabase[]> {
-  const found: StrayDatabase[] = [];
-  for (const pod of pods) {
-    if (!(await hasOnlyEmptyPvcs(cluster, pod, work))) continue;
-    const servers = serversOfPod(pod.spec ?? {});
-    for (const container of allContainers(podWorkloadOf(pod))) {
-      const sinceMs = firstWriteMs(pod, container);
-      if (sinceMs === undefined) continue;
-      const database = servers.find((server) => server.container === container)?.database;
-      const imageID = containerStatusOf(pod, container)?.imageID;
-      const isHost = imageID === HOST_IMAGE || imageID === HOST_FALLBACK_ID;
-      const hostPodCreatedMs = isHost ? parseTime(pod.metadata.creationTimestamp) : undefined;
-      const script = strayFilesScript(container, { sinceMs, database, hostPodCreatedMs });
-      const files = await askContainer(cluster, { pod, container, script }, work);
-      if (!files?.length) continue;
-      found.push({
-        pod,
-        message: `pod ${nameOf(pod)} loses its data when it stops, because it has no file on a PVC, and its container ${container.name} has database files outside its volumes: ${[...new Set(files)].join(', ')}`,
+): Promise<StopObjection | undefined> {
+  if (!(await hasOnlyEmptyPvcs(cluster, pod, work))) return undefined;
+  const servers = serversOfPod(pod.spec ?? {});
+  let unfinished: StopObjection | undefined;
+  for (const container of allContainers(podWorkloadOf(pod))) {
+    const sinceMs = firstWriteMs(pod, container);
+    if (sinceMs === undefined) continue;
+    const database = servers.find((server) => server.container === container)?.database;
+    const isHost = runsHostPrograms(pod, container);
+    const hostPodCreatedMs = isHost ? parseTime(pod.metadata.creationTimestamp) : undefined;
+    const script = strayFilesScript(container, { sinceMs, database, hostPodCreatedMs });
+    const files = await searchContainer(cluster, { pod, container, script, timeoutMs }, work);
+    if (files === 'timed-out') unfinished ??= unfinishedSearch(pod, container, timeoutMs);
+    else if (files?.length)
+      return {
+        message: `pod ${nameOf(pod)} loses its data when it stops, because it has no data on a PVC, and its container ${container.name} has database files outside its volumes: ${[...new Set(files)].join(', ')}`,
         remedy:
           'take a dump or a copy of that database first, then make the program write to the PVC, and load the data there',
-      });
-      break;
-    }
+      };
   }
-  return found;
+  return unfinished;
 }
+
+const unfinishedSearch = (pod: Pod, container: Container, timeoutMs: number | undefined) => ({
+  message: `pod ${nameOf(pod)} may lose its data when it stops, because it has no data on a PVC, and the search for database files in its container ${container.name} ran out of time`,
+  remedy: `${timeoutMs === undefined ? '' : 'raise --timeout, or '}check where the program keeps its data; once a PVC has a file with content, the container is not searched`,
+  isGuess: true,
+});
 
 /**
  * Older files came with the image. Undefined if the container does not run, or is a plain process,

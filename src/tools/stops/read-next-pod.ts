@@ -6,7 +6,13 @@ import type {
   PersistentVolumeClaim,
   Pod,
 } from '../../core/api/generated/types.ts';
-import { isObserved, nameOf, namespacedName, namespaceOf } from '../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  isObserved,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+} from '../../core/api/meta/object.ts';
 import {
   ignoring,
   isForbidden,
@@ -14,7 +20,6 @@ import {
   isNotFoundOrForbidden,
 } from '../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
-import { ordinalOf } from '../../core/api/ordinal/pod-identity.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   configMaps,
@@ -31,8 +36,8 @@ import { poll } from '../../core/client/poll.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import type { MemberBlueprint } from '../../core/volume-copy/plan/member.ts';
 import { volumeOfClaim } from '../../core/volume-guard/guard.ts';
-import { observedSnapshot } from '../../statefulset/controller/plan/observed-set.ts';
-import { outlookOf } from '../../statefulset/controller/plan/outlook.ts';
+import { refusalOfNextPod } from './ask-admission.ts';
+import { nextPodOfMember, podFrom } from './plan/next-admission.ts';
 import { nodeObstacle } from './plan/next-pod.ts';
 import type { StopFacts } from './plan/stop-facts.ts';
 
@@ -76,7 +81,10 @@ export async function readNextPodFacts(
     namespace: namespaceOf(pod),
     onError: (error, kind) => unlessForbidden(`${kind}s`)(error),
   });
-  return { ...facts, ...placement, configs };
+  // The spec of a running pod has what admission has added, so only a template can be asked about.
+  const isAsked = next && controllerOf(pod) && running.member.template.spec !== pod.spec;
+  const refusal = isAsked ? await refusalOfNextPod(client, next, pod) : undefined;
+  return { ...facts, ...placement, configs, refusal };
 }
 
 interface ConfigSource {
@@ -108,7 +116,7 @@ export async function readConfigs(
 async function readSuccession(client: Client, running: RunningMember): Promise<StopFacts> {
   const { set: known, member, claims } = running;
   const { pod, template } = member;
-  if (!known) return { pod, next: { ...pod, spec: template.spec } };
+  if (!known) return { pod, next: podFrom(template, pod) };
   const namespace = namespaceOf(known);
   const api = client.resource<AnySet>(known.kind === 'OrdinalSet' ? ordinalSets : statefulSets);
   const { last: live } = await poll(
@@ -116,7 +124,7 @@ async function readSuccession(client: Client, running: RunningMember): Promise<S
     (set) => !set?.status?.updateRevision || isObserved(set),
     { timeoutMs: OBSERVED_MS_MAX },
   );
-  if (!live?.status?.updateRevision) return { pod, next: { ...pod, spec: template.spec } };
+  if (!live?.status?.updateRevision) return { pod, next: podFrom(template, pod) };
   const [podList, revisionList] = await Promise.all([
     listAll(client.resource(pods), { namespace }),
     listAll(client.resource(controllerRevisions), { namespace }).catch(ignoring(isForbidden)),
@@ -127,10 +135,8 @@ async function readSuccession(client: Client, running: RunningMember): Promise<S
     claims,
     nowMs: systemClock.now(),
   };
-  // The member's pod may have been replaced since it was read.
-  const others = observed.pods.filter((other) => nameOf(other) !== nameOf(pod));
-  const snapshot = observedSnapshot(live, { ...observed, pods: [...others, pod] });
-  const next = snapshot ? outlookOf(snapshot, ordinalOf(pod)).nextPod : pod;
+  const planned = nextPodOfMember(live, pod, observed);
+  const next = planned === null ? podFrom(template, pod) : planned;
   return { ...observed, pod, set: live, next };
 }
 

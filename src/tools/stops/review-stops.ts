@@ -28,10 +28,17 @@ export async function examineStops(
   return wouldAsk ? await confirmFindings(cluster, found, work) : found;
 }
 
-/** The pods of a workload that has a known database and a PVC. None if they may not be listed. */
+/** The pods of a workload that has a known database and a PVC. */
 export async function readDatabasePods(client: Client, object: KubernetesObject): Promise<Pod[]> {
   const workload = workloadOf(object);
-  if (!workload?.disks.length || serversOfPod(workload.pod).length === 0) return [];
+  const isDatabase = workload && serversOfPod(workload.pod).length > 0;
+  return isDatabase ? await readPodsWithClaims(client, object) : [];
+}
+
+/** The pods of a workload that has a PVC. None if they may not be listed. */
+export async function readPodsWithClaims(client: Client, object: KubernetesObject): Promise<Pod[]> {
+  const workload = workloadOf(object);
+  if (!workload?.disks.length) return [];
   const selector = parsedSelector(workload.selector);
   if (!selector) return [];
   const selection = { namespace: namespaceOf(object), labelSelector: formatSelector(selector) };

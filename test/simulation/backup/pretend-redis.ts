@@ -1,6 +1,6 @@
 // Answers the calls with which a backup makes a Redis save, because no server runs in a simulated
 // pod. The container's variable PRETEND lists its traits: `locked`, `full`, `not-first` (it is not
-// process 1), `no-shell` and `has-keys`.
+// process 1), `no-pause` (it refuses `CLIENT PAUSE`), `no-shell` and `has-keys`.
 import type { Container } from '../../../src/core/api/generated/types.ts';
 import { ExecFailure, type ExecCommand } from '../../../src/core/client/exec-stream.ts';
 import { PART } from '../../../src/tools/databases/redis/redis-container.ts';
@@ -18,7 +18,9 @@ export function pretendRedis(container: Container, call: ExecCommand): string | 
   const toSave = line.includes('--rename-command|BGSAVE')
     ? 'ERROR,"ERR unknown command"'
     : '"Background saving started"';
+  const isUnpaused = traits.includes('no-pause') && `${call.stdin as string}`.includes('PAUSE');
   const answer = [
+    isUnpaused ? 'ERROR,"ERR syntax error"' : '',
     `"dir","${directory}"`,
     `"save","${/--save(\|(\||$)| '')/.test(line) ? '' : '3600 1'}"`,
     typeof call.stdin === 'string' && call.stdin.includes('BGSAVE') ? toSave : '',

@@ -69,6 +69,8 @@ export interface Database {
    * configuration file that its command names.
    */
   readonly savesOnStop?: true;
+  /** The names of the images whose entry point starts the server without `exec`. */
+  readonly startsWithoutExec?: RegExp;
   /**
    * The ways in which the database writes its data to files. If all of them are turned off, it
    * stores nothing.

@@ -6,6 +6,7 @@ import {
   synchronousMembersIn,
   WITHOUT_DATABASE,
 } from './patroni-records.ts';
+import { patroniRecordsAmong, patroniStateElsewhere } from './patroni-state.ts';
 import { primaryHostsOf } from './primary-hosts.ts';
 import { recoveryWaitsOf } from './recovery-wait.ts';
 
@@ -14,6 +15,8 @@ export const POSTGRESQL_STEPS: DatabaseSteps = {
   primaryHostsOf,
   recoveryWaits: recoveryWaitsOf,
   records: {
+    among: patroniRecordsAmong,
+    elsewhere: patroniStateElsewhere,
     patchInCopy: (record) => (isConfigurationRecord(record) ? WITHOUT_DATABASE : undefined),
     membersWithAllWrites: synchronousMembersIn,
     annotationsForOnly: (leader) => ({ leader }),

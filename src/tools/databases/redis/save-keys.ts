@@ -68,6 +68,7 @@ const UNREACHABLE: SaveOutcome = {
   remedy: 'Check that its node responds, and that you have the permission for pods/exec',
   isUnseen: true,
 };
+const STORED: SaveOutcome = { is: 'stored' };
 const REFUSED: SaveOutcome = {
   is: 'unsaved',
   cause: 'it refuses `BGSAVE`',
@@ -78,11 +79,12 @@ const REFUSED: SaveOutcome = {
 export async function saveKeys(given: SaveRequest): Promise<SaveResult[]> {
   const look = await lookAtContainer(given);
   if (!look) return [{ outcome: UNREACHABLE }];
-  if (look.servers.length === 0) return [];
+  const servers = look.servers.filter(({ getsSignal }) => !given.stop || !getsSignal);
+  if (servers.length === 0) return [];
   const request = { ...given, isBare: look.isBare };
   const sources = await withNamedFiles(request, look.sources);
   const results: SaveResult[] = [];
-  for (const process of look.servers) {
+  for (const process of servers) {
     const session = await openSession(request, { process, sources });
     const found = { look, process, sources };
     results.push(
@@ -157,16 +159,52 @@ async function saveServer(
   const place = placeOf(`${directory}/${file ?? ''}`, look, request);
   // After `CONFIG SET` alone, a restarted or restored server ignores its append-only file.
   const hasAppendOnlyFile = info.get('aof_enabled') === '1' && !keepsWritesInMemory(request.server);
-  const decision = decideSave({ info, hasAppendOnlyFile, hasSavePoints, place, ...disk });
+  const facts = { info, hasAppendOnlyFile, hasSavePoints, place, ...disk };
+  if (request.stop) return await saveLast(session, request, facts);
+  const decision = decideSave(facts);
   const outcome = decision === 'save' ? await save(session, request) : decision;
   if (outcome === REFUSED || outcome.is === 'unasked') {
     const maySave = hasSavePoints ? !neverSaves(request.server) : isSavingOn(request, sources);
     return { outcome, savesOnStop: process.getsSignal && maySave && !obstacleOnDisk(disk, info) };
   }
-  const mayMissSignal = outcome.is === 'stored' && !hasAppendOnlyFile && !process.getsSignal;
   const needsFlush = decision === 'save' && outcome.is === 'stored' && !flushesItsDump(info);
-  if (!mayMissSignal) return { outcome, needsFlush };
-  return { outcome, needsFlush, shutDown: (signal) => session.send(['SHUTDOWN'], signal) };
+  return { outcome, needsFlush };
+}
+
+const UNPAUSED: SaveOutcome = {
+  is: 'unsaved',
+  cause: 'it refuses `CLIENT PAUSE`, which keeps clients from writing after its last save',
+  remedy: 'Let a user in its settings run that command, which needs Redis 6.2 or later',
+};
+
+/** No write is acknowledged after this save has begun, so it does not matter how the pod ends. */
+async function saveLast(
+  session: RedisSession,
+  request: Saving,
+  facts: ServerFacts,
+): Promise<SaveResult> {
+  const { pauseMs, isTrial } = request.stop!;
+  // Clients may write until the pause begins, so it does not count that nothing has changed.
+  const changed = new Map([...facts.info, ['rdb_changes_since_last_save', '1']]);
+  const expected = decideSave({ ...facts, info: changed });
+  if (expected !== 'save') return { outcome: expected };
+  // A paused replica would no longer apply what its primary sends.
+  const isPrimary = facts.info.get('role') !== 'slave';
+  const pause = isPrimary ? [`CLIENT PAUSE ${isTrial ? 0 : pauseMs} WRITE`] : [];
+  const resume = async () =>
+    isPrimary && !isTrial && (await session.send(['CLIENT UNPAUSE'], new AbortController().signal));
+  let outcome: SaveOutcome = UNPAUSED;
+  try {
+    const paused = await session.send(pause);
+    if (!paused || paused.replies.startsWith('ERROR')) return { outcome };
+    const decision = isTrial ? STORED : decideSave({ ...facts, info: paused.info });
+    // Each question about the save renews the pause.
+    const send = (commands: readonly string[]) => session.send([...pause, ...commands]);
+    outcome = decision === 'save' ? await save({ ...session, send }, request) : decision;
+    return { outcome, resume };
+  } finally {
+    if (outcome.is !== 'stored') await resume();
+  }
 }
 
 async function readSavePoints(
@@ -218,10 +256,10 @@ async function save(session: RedisSession, request: Saving): Promise<SaveOutcome
     const { replies, info } = answer;
     if (replies.includes('saving started')) started = answer;
     const [, savedAtStart, savedNow] = field('rdb_last_save_time');
-    if (started && savedNow !== savedAtStart) return { is: 'stored' };
+    if (started && savedNow !== savedAtStart) return STORED;
     if (HAS_CHILD.test(replies) || info.get('rdb_bgsave_in_progress') === '1') return undefined;
     if (hasFailedToSave(info)) return FAILED;
-    return started ? { is: 'stored' } : REFUSED;
+    return started ? STORED : REFUSED;
   };
   const { last } = await poll(step, (outcome) => outcome !== undefined, request);
   return last ?? unsaved('its save has not finished in time', 'Raise --timeout');

@@ -78,6 +78,8 @@ export interface ClusterFacts {
   readonly fills?: ReadonlyMap<string, ClaimUsageStats> | undefined;
   /** The pods whose databases keep their files outside their PVCs. */
   readonly dataOutside?: readonly PodWithDataOutside[] | undefined;
+  /** Why the API server would not admit the next pod of a workload, by the workload's UID. */
+  readonly refusedPods?: ReadonlyMap<string, string> | undefined;
   /** The log tails of crashed containers, and of members that are not ready, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
   /** The same for the running servers that may be replicas. */

@@ -25,6 +25,7 @@ import { membersRemoved } from './rules/members-removed.ts';
 import { modeRejected } from './rules/mode-rejected.ts';
 import { nameTooLong } from './rules/name-too-long.ts';
 import { namespaceDeleted } from './rules/namespace-deleted.ts';
+import { floatingTag, keysLostOnStop } from './rules/next-start.ts';
 import { noReadinessProbe } from './rules/no-readiness-probe.ts';
 import { objectMissing } from './rules/object-missing.ts';
 import { operatorStorageRule } from './rules/operator-storage.ts';
@@ -70,6 +71,8 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'pvc-shared': pvcShared,
   'replicas-unrelated': replicasUnrelated,
   'data-not-on-pvc': dataNotOnPvc,
+  'keys-lost-on-stop': keysLostOnStop,
+  'floating-tag': floatingTag,
   'eviction-blocked': evictionBlocked,
   'budgets-overlap': budgetsOverlap,
   'no-readiness-probe': noReadinessProbe,

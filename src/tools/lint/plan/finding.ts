@@ -36,6 +36,8 @@ export const RULES = {
   'pvc-shared': 'Several replicas write to the same directory of a ReadWriteOnce PVC.',
   'replicas-unrelated': 'A Service spreads clients over replicas of a database that nothing joins.',
   'data-not-on-pvc': 'Data is kept outside a PVC, and is lost with its pod.',
+  'keys-lost-on-stop': 'A shell keeps SIGTERM from a Redis that has no append-only file.',
+  'floating-tag': 'Each start of a database may pull a new major version.',
   'eviction-blocked': 'A PodDisruptionBudget allows no eviction.',
   'budgets-overlap':
     'A pod has two PodDisruptionBudgets, or one that protects less than minAvailable.',

@@ -56,6 +56,8 @@ export const RULE_TRAITS: Readonly<Record<RuleName, Traits>> = {
 
   // `ordinal audit` reports the following rules in this order.
   'data-not-on-pvc': STANDING,
+  'keys-lost-on-stop': { ...STANDING, fields: /command|args/ },
+  'floating-tag': { ...STANDING, fields: /image/ },
   'pvc-shared': { ...STANDING, fields: /replicas|claimName/ },
   'mode-rejected': STANDING,
   'rolling-update-on-rwo': { ...STANDING, isCommon: true },

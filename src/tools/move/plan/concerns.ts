@@ -93,7 +93,14 @@ function replicasConcern(survey: PreMoveState, settings: MoveSettings): Concern[
 
 export function concernsOf(survey: PreMoveState, settings: MoveSettings): Concern[] {
   const object = `${survey.source.set.kind}/${nameOf(survey.source.set)}`;
-  return [separationConcern, failoverConcern, bondConcern, replicasConcern, configConcern]
+  return [
+    separationConcern,
+    failoverConcern,
+    stateConcern,
+    bondConcern,
+    replicasConcern,
+    configConcern,
+  ]
     .flatMap((check) => check(survey, settings))
     .map((concern) => ({ ...concern, object }));
 }
@@ -130,6 +137,16 @@ function failoverConcern(survey: PreMoveState, settings: MoveSettings): Concern[
   const remedy =
     'stop and move the members together with --at-once, or accept that with --one-by-one';
   return [warning, asLoss('failover', message, { remedy, summary: 'a failover can lose writes' })];
+}
+
+/** Members that start together know only from that state which of them has all writes. */
+function stateConcern(survey: PreMoveState, settings: MoveSettings): Concern[] {
+  const { stateElsewhere: state } = survey.members;
+  if (!state || !settings.isAtOnce || runningOrdinalsOf(survey.source.set).length < 2) return [];
+  if (state.isInRelease && settings.isOfRelease) return [];
+  const remedy = state.isInRelease ? `move both with ${releaseMoveOf(survey)}` : state.remedy;
+  const concernOf = settings.isReversal || settings.isResumed ? asWarning : asLoss;
+  return [concernOf('state-stays', state.message, { remedy })];
 }
 
 export interface ConfigComparison extends Pick<

@@ -25,7 +25,7 @@ import { parseRanges, rangeContaining } from '../../../core/api/ordinal/ordinal-
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
+import { reasonsAgainstStop, refusalAmong } from '../../stops/plan/stop-reasons.ts';
 import { budgetsFor, budgetCountsFor, drainBudgetNameOf } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
 import { alignGroup, withPresentScale, waitForGroup } from './group/align.ts';
@@ -331,8 +331,8 @@ function prepare(view: MoveView, transfer: Transfer, progress: CopyProgress): Mo
     (pod && waitForAllowedDisruption(view, labels));
   if (waiting) return waiting;
   const claims = claimsOf(view, transfer);
-  const [reason] = pods.flatMap((stopping) =>
-    reasonsAgainstStop({ pod: stopping, claims }, ['claim-being-deleted']),
+  const reason = refusalAmong(
+    pods.flatMap((stopping) => reasonsAgainstStop({ pod: stopping, claims }, 'move')),
   );
   if (reason) return { type: 'refuse', message: reason.message, action: reason.remedy, side: from };
   const copy = copyOf(claims, progress);

@@ -23,7 +23,7 @@ import {
 import { parsePodName } from '../../../core/api/ordinal/pod-identity.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
-import { reasonsAgainstStop } from '../../stops/plan/stop-reasons.ts';
+import { reasonsAgainstStop, refusalAmong } from '../../stops/plan/stop-reasons.ts';
 import { budgetCountsFor } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
 import { bondObstacle, separationObstacle } from './concerns.ts';
@@ -69,7 +69,7 @@ function ofSource(survey: PreMoveState): Found[] {
   const members = membersOf({ own: overriddenFieldsOf(set) });
   const own = pods.filter((pod) => controllerOf(pod)?.uid === uidOf(set));
   const wanted = new Set(runningOrdinalsOf(set).map((ordinal) => podNameOf(set, ordinal)));
-  const [old] = own.flatMap((pod) => reasonsAgainstStop({ set, pod }, ['outdated-template']));
+  const old = refusalAmong(own.flatMap((pod) => reasonsAgainstStop({ set, pod }, 'move')));
   const going = own.find((pod) => !wanted.has(nameOf(pod)));
   const [shared] = sharedClaims(survey);
   const [autoscaler] = survey.autoscalers;

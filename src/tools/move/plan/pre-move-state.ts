@@ -41,6 +41,12 @@ export interface PreMoveState {
     readonly bond?: Bond | undefined;
     /** The other sets that replicate from this one. */
     readonly replicaSets?: readonly AnySet[];
+    /** The objects in which the members record their leader. */
+    readonly records?: readonly KubernetesObject[];
+    /** They record it in a store instead, which may be another set of the Helm release. */
+    readonly stateElsewhere?:
+      | { readonly message: string; readonly remedy: string; readonly isInRelease: boolean }
+      | undefined;
   };
   /** The sets, Deployments, DaemonSets and CronJobs in the namespace of the source. */
   readonly workloads: readonly KubernetesObject[];

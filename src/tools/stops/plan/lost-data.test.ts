@@ -12,7 +12,7 @@ test('a pod is not stopped while one of its own PVCs is being deleted', () => {
   const claimOf = (name: string, deletionTimestamp?: string) =>
     ({ metadata: { name, deletionTimestamp } }) as PersistentVolumeClaim;
   const reasons = (claims?: PersistentVolumeClaim[]) =>
-    reasonsAgainstStop({ pod, claims }, ['claim-being-deleted']);
+    reasonsAgainstStop({ pod, claims }, 'backup');
   const ofOther = claimOf('data-db-1', '2026-01-01T00:00:00Z');
   expect(reasons()).toEqual([]);
   expect(reasons([ofOther, claimOf('data-db-0')])).toEqual([]);
@@ -29,7 +29,7 @@ function lossOf(status: object, parts: ServerParts = {}) {
   ];
   const pod = { metadata, status: { containerStatuses } } as Pod;
   const outside = dataOutsidePvc(serverOf('postgres:17', { mountPath: '/data', ...parts }));
-  return reasonsAgainstStop({ pod, outside }, ['data-not-on-pvc'])[0];
+  return reasonsAgainstStop({ pod, outside }, 'backup')[0];
 }
 
 test('a running database outside its PVC would lose its data, so it needs a dump first', () => {
@@ -38,7 +38,7 @@ test('a running database outside its PVC would lose its data, so it needs a dump
     remedy: expect.stringMatching(/^take a dump .* then mount the PVC .*[^.], and load the dump$/),
     isGuess: false,
   });
-  expect(reasonsAgainstStop({ pod: { metadata } as Pod }, ['data-not-on-pvc'])).toEqual([]);
+  expect(reasonsAgainstStop({ pod: { metadata } as Pod }, 'backup')).toEqual([]);
 });
 
 test('a database that is down has data to lose only if it once wrote into an emptyDir', () => {

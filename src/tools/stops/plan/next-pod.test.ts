@@ -2,9 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Node, PersistentVolume, Pod } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import type { StopRule } from './exemptions.ts';
 import { isRollback } from './next-pod.ts';
 import type { StopFacts } from './stop-facts.ts';
-import { reasonsAgainstStop, type StopRule } from './stop-reasons.ts';
+import { STOP_CHECKS } from './stop-reasons.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);
 const ago = (seconds: number) => new Date(NOW_MS - seconds * 1000).toISOString();
@@ -34,7 +35,7 @@ function podOf(revision: string, { ready = true, seconds = 5, restarts = [0], ow
   } as unknown as Pod;
 }
 
-const reasonOf = (rule: StopRule, facts: StopFacts) => reasonsAgainstStop(facts, [rule])[0];
+const reasonOf = (rule: StopRule, facts: StopFacts) => STOP_CHECKS[rule](facts);
 
 test('a command that always applies the template stops only members that already have it', () => {
   const reason = (pod: Pod, set?: AnySet) => reasonOf('outdated-template', { pod, set });

@@ -101,6 +101,14 @@ export const missingConfig: StopCheck = ({ pod, next, configs }) => {
   return lack && cannotStart(pod, lack);
 };
 
+export const notAdmitted: StopCheck = ({ pod, refusal }) =>
+  refusal === undefined
+    ? undefined
+    : cannotStart(pod, {
+        message: `the API server would not admit its next pod: ${refusal}`,
+        remedy: 'correct that in the namespace or in the pod template first',
+      });
+
 export const noNode: StopCheck = ({ pod, nodes = [], volumes }) => {
   const own = nodes.find((node) => nameOf(node) === pod.spec?.nodeName);
   const obstacle = own && nodeObstacle(pod, own);

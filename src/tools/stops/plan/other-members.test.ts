@@ -1,13 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { staysUnready } from './other-members.ts';
+import { otherMembers, staysUnready } from './other-members.ts';
 import type { StopFacts } from './stop-facts.ts';
-import { reasonsAgainstStop } from './stop-reasons.ts';
 
 const named = (name: string) => ({ namespace: 'shop', name });
 const setWith = (spec: object) => ({ kind: 'OrdinalSet', metadata: named('db'), spec }) as AnySet;
-const obstacleOf = (facts: StopFacts) => reasonsAgainstStop(facts, ['other-members'])[0]?.message;
+const obstacleOf = (facts: StopFacts) => otherMembers(facts)?.message;
 
 describe('stopping db-0', () => {
   const podOf = (ordinal: number, isReady: boolean) =>

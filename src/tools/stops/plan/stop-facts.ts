@@ -30,6 +30,17 @@ export interface StopFacts extends Partial<ObservedObjects> {
   readonly isLeader?: boolean;
   /** Where the pod's database keeps its files, if that is not on its PVC. */
   readonly outside?: DataOutside | undefined;
+  /** Why the API server would not admit the next pod. */
+  readonly refusal?: string | undefined;
+  /** What the searches in its containers have found. */
+  readonly stray?: StopObjection | undefined;
+  readonly unsaved?: StopObjection | undefined;
+  /** An earlier run of the restore has begun to write. */
+  readonly isResumed?: boolean;
+  /** The backup that is restored lacks this member. */
+  readonly isSurplus?: boolean;
+  /** The restore takes a failed upgrade back. */
+  readonly undoesUpgrade?: boolean;
 }
 
 /** What a check finds. Its table adds the other fields of the concern. */
@@ -42,6 +53,8 @@ export interface StopObjection {
   readonly isTransient?: boolean;
   /** It rests on a guess, and its message says so. */
   readonly isGuess?: boolean;
+  /** The annotation that accepts the finding of `lint` with the rule's name lifts it. */
+  readonly isAcceptable?: boolean;
 }
 
 export type StopCheck = (facts: StopFacts) => StopObjection | undefined;

@@ -1,37 +1,50 @@
-// The one answer to "may this member stop?". Each command asks for the reasons that concern it.
+// The one answer to "may this member stop?". Every check applies, unless the purpose is exempt.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { Concern } from '../../../core/base/pure/concern.ts';
+import { effectOf, type StopPurpose, type StopRule } from './exemptions.ts';
+import { floatingTag } from './floating-tag.ts';
 import { claimsBeingDeleted, dataNotOnPvc } from './lost-data.ts';
-import { missingConfig, noNode, outdatedTemplate, unprovenTemplate } from './next-pod.ts';
+import {
+  missingConfig,
+  noNode,
+  notAdmitted,
+  outdatedTemplate,
+  unprovenTemplate,
+} from './next-pod.ts';
 import { otherMembers } from './other-members.ts';
 import type { StopObjection, StopCheck, StopFacts } from './stop-facts.ts';
 
-const CHECKS = {
-  // The stop would lose data.
-  'data-not-on-pvc': dataNotOnPvc,
+/** In the order in which they report. */
+export const STOP_CHECKS: Readonly<Record<StopRule, StopCheck>> = {
   'claim-being-deleted': claimsBeingDeleted,
-  // The next pod would be another one, or would not work.
+  'data-not-on-pvc': dataNotOnPvc,
+  'stray-database': ({ stray }) => stray,
+  'keys-lost-on-stop': ({ unsaved }) => unsaved,
   'outdated-template': outdatedTemplate,
-  'unproven-template': unprovenTemplate,
   'no-node': noNode,
   'missing-config': missingConfig,
-  // The application cannot do without the member now.
-  'other-members': otherMembers,
-} satisfies Record<string, StopCheck>;
+  'not-admitted': notAdmitted,
+  'unproven-template': unprovenTemplate,
+  'floating-tag': floatingTag,
+  'other-members': (facts) => facts.budgets && otherMembers(facts),
+};
 
-export type StopRule = keyof typeof CHECKS;
+export interface StopReason extends StopObjection, Omit<Concern, 'message' | 'remedy'> {
+  readonly rule: StopRule;
+  /** The pod must not stop. Otherwise the severity says whether to ask, or only to warn. */
+  readonly isRefusal: boolean;
+}
 
-/** The other rules threaten only the application's availability, which is a doubt. */
-const OF_LOSS: readonly StopRule[] = ['data-not-on-pvc', 'claim-being-deleted'];
-
-export type StopReason = Concern & StopObjection;
-
-/** The reasons come in the order of `rules`. */
-export function reasonsAgainstStop(facts: StopFacts, rules: readonly StopRule[]): StopReason[] {
+export function reasonsAgainstStop(facts: StopFacts, purpose: StopPurpose): StopReason[] {
   const object = `pod/${nameOf(facts.pod)}`;
-  return rules.flatMap((rule) => {
-    const objection = CHECKS[rule](facts);
-    const severity = OF_LOSS.includes(rule) ? 'loss' : 'doubt';
-    return objection ? { ...objection, rule, severity, object } : [];
+  return (Object.keys(STOP_CHECKS) as StopRule[]).flatMap((rule) => {
+    const effect = effectOf(rule, purpose, facts);
+    const objection = effect !== 'skip' && STOP_CHECKS[rule](facts);
+    if (!objection) return [];
+    const severity = effect === 'warn' ? 'warning' : 'loss';
+    return { ...objection, rule, severity, object, isRefusal: effect === 'refuse' };
   });
 }
+
+export const refusalAmong = (reasons: readonly StopReason[]) =>
+  reasons.find(({ isRefusal }) => isRefusal);

@@ -40,13 +40,13 @@ const skipping = (paths: readonly string[]) =>
 const mountPathsOf = ({ volumeMounts = [] }: Container) =>
   volumeMounts.map(({ mountPath }) => mountPath);
 
-/** Prints something unless the volume at `mountPath` is seen to have no file. */
+/** Prints something unless the volume at `mountPath` is seen to have no file with content. */
 export function anyFileScript(container: Container, mountPath: string): string {
   const root = realPath(mountPath);
   const others = mountPathsOf(container).filter((path) => path !== mountPath);
   const entries = STORAGE_ENTRIES.map((name) => `"$root"/${shellWord(name)}`);
   const skipped = skipping([...entries, ...others.map(realPath)]);
-  return `root=${root}; find "$root" ${skipped} -type f -print -quit || echo unreadable`;
+  return `root=${root}; find "$root" ${skipped} -type f -size +0 -print -quit || echo unreadable`;
 }
 
 /**

@@ -1,15 +1,7 @@
 // What a backup does about the keys that a database has only in memory.
 import { containerStatusOf } from '../../../../core/api/core/pod/container-status.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
-import {
-  isTerminating,
-  keyOf,
-  nameOf,
-  namespacedName,
-  uidOf,
-} from '../../../../core/api/meta/object.ts';
-import { pods as podResource } from '../../../../core/api/resources.ts';
-import { sleep, systemClock } from '../../../../core/base/clock.ts';
+import { keyOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import {
   timeoutOf,
@@ -49,7 +41,6 @@ interface SavedServer {
   readonly explainsEmptiness: boolean;
 }
 
-const DEFAULT_GRACE_SECONDS = 30;
 const BY_STOP = 'It also saves them if the backup stops its pod, as with --without-snapshots';
 const FOR_A_CACHE = `If it is a cache, give the PVC the annotation ${EXCLUDE_ANNOTATION}=true`;
 
@@ -158,32 +149,6 @@ export class UnsavedKeys {
   /** Whether a stop of these pods would erase the keys of a server without save points. */
   forgetsKeys(pods: readonly Pod[]): boolean {
     return this.#of(pods).some(({ forgetsKeys }) => forgetsKeys);
-  }
-
-  /** Whether a server of these pods may be killed without the save with which it usually stops. */
-  mayMissSignal(pods: readonly Pod[]): boolean {
-    return this.#of(pods).some(({ results }) => results.some(({ shutDown }) => shutDown));
-  }
-
-  /**
-   * Call it when the pods are evicted. A server that still runs late in the grace period has missed
-   * the signal, and is told to stop. It never fails, and ends when `stopped` is aborted.
-   */
-  async shutDownLate(pods: readonly Pod[], stopped: AbortSignal): Promise<void> {
-    const api = this.#cluster.client.resource(podResource);
-    const watch = async ({ pod, server, results }: SavedServer) => {
-      if (!results.some(({ shutDown }) => shutDown)) return;
-      const graceSeconds = pod.spec?.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS;
-      // A preStop hook may need the server for a failover.
-      const share = server.container.lifecycle?.preStop ? 0.8 : 0.5;
-      for (let live = pod; !isTerminating(live);) {
-        await sleep(systemClock, 1000 * share * Math.max(graceSeconds, 1), stopped);
-        live = await api.get(namespacedName(pod));
-        if (uidOf(live) !== uidOf(pod)) return;
-      }
-      for (const { shutDown } of results) await shutDown?.(stopped);
-    };
-    await Promise.allSettled(this.#of(pods).map(watch));
   }
 
   #of(pods: readonly Pod[]): SavedServer[] {

@@ -10,8 +10,12 @@ import { isControlledBy, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { isUp, MIN_READY_MS } from '../../../../core/workload/plan/working-pods.ts';
-import { othersOf, selectsPod, staysUnready } from '../../../stops/plan/other-members.ts';
-import { reasonsAgainstStop } from '../../../stops/plan/stop-reasons.ts';
+import {
+  otherMembers,
+  othersOf,
+  selectsPod,
+  staysUnready,
+} from '../../../stops/plan/other-members.ts';
 
 /** Without a readiness probe, a pod in a crash loop is ready for a moment after each restart. */
 export const isReadyWithoutCrashLoop = (pod: Pod, nowMs: number) =>
@@ -61,7 +65,7 @@ export interface StopInput {
 /**
  * True if a PodDisruptionBudget forbids the eviction and its status is up to date. Any other
  * refusal means only that the budget's controller lags behind. The set's own budgets are ignored,
- * because `reasonsAgainstStop` applies their rules.
+ * because `otherMembers` applies their rules.
  */
 export function isRefusalFinal({ set, pod, pods, budgets }: StopInput): boolean {
   return budgets.some((budget) => {
@@ -84,8 +88,7 @@ export function isRefusalFinal({ set, pod, pods, budgets }: StopInput): boolean 
 export function unreadyObstacles(view: StopInput, nowMs: number) {
   const { pod, pods, budgets } = view;
   const isBlocked =
-    reasonsAgainstStop(view, ['other-members']).length > 0 ||
-    budgets.some((budget) => forbidsStopping(budget, [pod]));
+    otherMembers(view) !== undefined || budgets.some((budget) => forbidsStopping(budget, [pod]));
   const names = isBlocked ? othersOf(view).unready : [];
   return {
     names,

@@ -113,13 +113,7 @@ async function stopAndCopy(
   const reader = readerOf(cluster, copying);
   const stop = async () => {
     for (const pod of stoppable.pods) await copying.refuseStop(pod);
-    const stopped = new AbortController();
-    const onStop = () => {
-      copying.onStop();
-      void databases.keys.shutDownLate(stoppable.pods, stopped.signal);
-    };
-    const evict = () => stoppable.stop(onStop).finally(() => stopped.abort());
-    await databases.keys.saveByStop(stoppable.pods, evict);
+    await databases.keys.saveByStop(stoppable.pods, () => stoppable.stop(copying.onStop));
     return !(await warnOfWriters(cluster, copying, work));
   };
   const stopAndWrite = async (helper: Shell) => {

@@ -20,8 +20,12 @@ import type { MemberBlueprint } from '../../../../core/volume-copy/plan/member.t
 import { lookForAnyFile } from '../../../stops/find-any-file.ts';
 import { UNREADY_MS_MAX } from '../../../stops/plan/other-members.ts';
 import type { StopObjection } from '../../../stops/plan/stop-facts.ts';
-import { reasonsAgainstStop, type StopReason } from '../../../stops/plan/stop-reasons.ts';
-import { readNextPodFacts } from '../../../stops/read-next-pod.ts';
+import {
+  reasonsAgainstStop,
+  refusalAmong,
+  type StopReason,
+} from '../../../stops/plan/stop-reasons.ts';
+import { StopGate } from '../../../stops/stop-gate.ts';
 import { type ClaimUser, claimUsers } from '../../objects/claim-users.ts';
 import type { ExaminedDatabases } from '../databases/examine-databases.ts';
 import type { NamespaceBackup } from '../snapshots/backup-snapshots.ts';
@@ -88,8 +92,7 @@ export function refuseUnstoppable(set: AnySet, { name, template, pod }: MemberBl
       'use a nodeSelector instead of nodeName',
     );
   }
-  const isOutdated = pod && reasonsAgainstStop({ set, pod }, ['outdated-template']).length > 0;
-  if (isOutdated && set.spec?.updateStrategy?.type === 'OnDelete') {
+  if (pod && refusalAmong(reasonsAgainstStop({ set, pod }, 'backup'))) {
     refuse(
       'with the OnDelete strategy it would return with the new template',
       'finish the update first, or revert the template',
@@ -225,15 +228,19 @@ async function losesDatabase(databases: ExaminedDatabases, pods: readonly Pod[])
   return false;
 }
 
-const saveKeys = (copying: StoppingCopy) =>
-  copying.databases.saveKeys([copying], { stopsPods: true });
-
 const questionsAboutKeys = (
   cluster: OpenCluster,
   stopping: () => StoppingCopy,
   work: OperationContext,
 ) => ({
-  savesKeys: () => saveKeys(stopping()),
+  savesKeys: () => stopping().databases.saveKeys([stopping()], { stopsPods: true }),
+  async losesLastWrites() {
+    const gate = new StopGate(cluster, 'backup', work);
+    const reason = refusalAmong(await gate.search(stopping().stoppable.pods));
+    if (reason)
+      work.warn(`the pod is copied while it runs, because ${reason.message}`, reason.remedy);
+    return !!reason;
+  },
   async needsStopToSave() {
     const copying = stopping();
     await copying.databases.saveKeys([copying]);
@@ -248,13 +255,11 @@ async function stopAfterLastChecks(
   copying: StoppingCopy,
   work: OperationContext,
 ): Promise<void> {
-  const { databases, output, claims } = copying;
+  const { databases, claims } = copying;
   const { pods } = copying.stoppable;
   const lastChecks: LastChecks = {
     async copyWithoutStop(helper) {
       const verdict = await verdictOf(decideBeforeStop, {
-        mayMissSignal: () => databases.keys.mayMissSignal(pods),
-        savesKeysAgain: () => saveKeys(copying),
         isEmpty: async () =>
           pods.length > 0 && (await lookForAnyFile(helper, claims, work)) === 'absent',
         async mayWriteOnStop() {
@@ -263,10 +268,6 @@ async function stopAfterLastChecks(
         },
         staysEmpty: () => copyIfEmpty(helper, copying, work),
       });
-      if (verdict === 'copy-in-use') {
-        databases.onCopy(copying, 'running');
-        await output.volumes.write(helper, { claims }, work);
-      }
       return verdict !== 'stop';
     },
     refuseStop: (pod) => refuseLossOfData(cluster, pod, databases),
@@ -311,25 +312,21 @@ async function refuseLossOfData(
     claimNames(pod).map((name) => api.get({ namespace: namespaceOf(pod), name })),
   );
   const facts = { pod, claims, outside: await databases.lostOnStop(pod) };
-  const [reason] = reasonsAgainstStop(facts, ['claim-being-deleted', 'data-not-on-pvc']);
+  const reason = refusalAmong(reasonsAgainstStop(facts, 'backup'));
   if (reason) throw new OrdinalError('ORD_BACKUP_STOP', reason.message, { action: reason.remedy });
 }
 
-/**
- * Why the pod's successor would not work. A pod in which nothing runs has nothing to lose. A
- * rollout that may only be slow gets some time to prove its template.
- */
+/** A rollout that may only be slow gets some time to prove its template. */
 async function obstacleToStop(
-  { client }: OpenCluster,
+  cluster: OpenCluster,
   { set, member, claims }: ClaimUser,
   work: OperationContext,
 ): Promise<StopReason | undefined> {
   const { pod } = member;
-  if (!pod?.status?.containerStatuses?.some(({ state }) => state?.running)) return undefined;
-  const ask = async () => {
-    const facts = await readNextPodFacts(client, { set, member: { ...member, pod }, claims }, work);
-    return reasonsAgainstStop(facts, ['no-node', 'missing-config', 'unproven-template'])[0];
-  };
+  if (!pod) return undefined;
+  const gate = new StopGate(cluster, 'backup', work);
+  const ask = async () =>
+    refusalAmong(await gate.review({ set, member: { ...member, pod }, claims }));
   const waiting = { signal: work.signal, timeoutMs: Math.min(timeoutOf(work), UNREADY_MS_MAX) };
   return (await poll(ask, (reason) => !reason?.isTransient, waiting)).last;
 }

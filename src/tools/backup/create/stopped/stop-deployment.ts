@@ -26,15 +26,12 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { selectsPod } from '../../../stops/plan/other-members.ts';
+import { evictPendingPod } from '../../../stops/request-eviction.ts';
+import { StopGate } from '../../../stops/stop-gate.ts';
 import { namedClaims, podsUsing } from '../../objects/claim-users.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { forbidsStopping, writesTo } from '../plan/stopping.ts';
-import {
-  markOutgoing,
-  EVICTION_RETRY_MS_MAX,
-  requestEviction,
-  type StoppableWorkload,
-} from './stop-member.ts';
+import { markOutgoing, EVICTION_RETRY_MS_MAX, type StoppableWorkload } from './stop-member.ts';
 
 interface Wanted {
   readonly claims: readonly PersistentVolumeClaim[];
@@ -139,7 +136,7 @@ export async function stoppableDeployments(
  */
 async function wakePending(cluster: OpenCluster, pods: readonly Pod[]): Promise<void> {
   for (const pod of pods.filter(({ spec }) => !spec?.nodeName))
-    await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
+    await evictPendingPod(cluster.client, pod);
 }
 
 interface Evictions {
@@ -180,12 +177,13 @@ async function evictAll(
   { title, pods }: Evictions,
   work: OperationContext,
 ): Promise<void> {
+  const gate = new StopGate(cluster, 'backup', work);
   for (const pod of pods) {
     const startMs = monotonicMs(systemClock);
     const attempt = async () => {
       const live = await listPods(cluster.client, namespaceOf(pod));
       const isThere = live.some((other) => uidOf(other) === uidOf(pod));
-      const obstacle = isThere ? await requestEviction(cluster, pod) : undefined;
+      const obstacle = isThere ? await gate.evict(pod) : undefined;
       if (obstacle === undefined) return true;
       if (monotonicMs(systemClock) - startMs < EVICTION_RETRY_MS_MAX) return undefined;
       throw cannotStop(title, obstacle);

@@ -4,11 +4,8 @@ import type { LabelSelector, Pod } from '../../../../core/api/generated/types.ts
 import { namespaceOf, uidOf, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
-  isConflict,
   isNotFound,
   isNotFoundOrConflict,
-  isTooManyRequests,
-  type StatusError,
 } from '../../../../core/api/meta/status-error.ts';
 import {
   type AnySet,
@@ -31,9 +28,15 @@ import {
 import { POD_NAME_LABEL, type MemberBlueprint } from '../../../../core/volume-copy/plan/member.ts';
 import { OUTGOING_LABEL } from '../../../../core/volume-copy/plan/placement.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import { membersElsewhere, othersOf, UNREADY_MS_MAX } from '../../../stops/plan/other-members.ts';
+import {
+  membersElsewhere,
+  otherMembers,
+  othersOf,
+  UNREADY_MS_MAX,
+} from '../../../stops/plan/other-members.ts';
 import type { StopObjection } from '../../../stops/plan/stop-facts.ts';
-import { reasonsAgainstStop } from '../../../stops/plan/stop-reasons.ts';
+import { evictPendingPod } from '../../../stops/request-eviction.ts';
+import { StopGate } from '../../../stops/stop-gate.ts';
 import { isRefusalFinal, unreadyObstacles, isReadyWithoutCrashLoop } from '../plan/stopping.ts';
 import { LeaderChanged, type Leadership } from './leadership.ts';
 
@@ -110,7 +113,7 @@ export function stoppableMember(
   const wakeSuccessor = async () => {
     const pod = await read();
     if (!pod || pod.spec?.nodeName || isOutgoing(pod)) return;
-    await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
+    await evictPendingPod(cluster.client, pod);
   };
   const wake = () => wakeSuccessor().catch(() => {});
   return {
@@ -212,6 +215,7 @@ async function evict(
   let obstacle: string | undefined;
   let isReported = false;
   let isUnprotected = !leads;
+  const gate = new StopGate(cluster, 'backup', work);
   const attempt = async () => {
     const all = await listPods(client, namespace);
     const pod = all.find((candidate) => uidOf(candidate) === uid);
@@ -220,7 +224,7 @@ async function evict(
     if (!pod) return true;
     const budgets = (await client.resource(podDisruptionBudgets).list({ namespace })).items;
     const view = { set, pod, isLeader: leads, pods: all, budgets };
-    const [reason] = reasonsAgainstStop(view, ['other-members']);
+    const reason = otherMembers(view);
     obstacle = isSteady ? reason?.message : 'the application has no leader';
     if (!obstacle && !isUnprotected) {
       await liftProtection(cluster, set, pod);
@@ -231,7 +235,7 @@ async function evict(
     // A leader is evicted only if its pod is unchanged, because new labels may mean that it has
     // become a follower.
     const { resourceVersion } = pod.metadata;
-    obstacle ??= await requestEviction(cluster, pod, leads ? { resourceVersion } : {});
+    obstacle ??= await gate.evict(pod, leads ? { resourceVersion } : {});
     if (obstacle === undefined) return true;
     const nowMs = monotonicMs(systemClock);
     if (othersOf(view).unready.length > 0 || !isSteady) hopefulMs = nowMs;
@@ -263,30 +267,4 @@ async function liftProtection({ client }: OpenCluster, set: AnySet, pod: Pod): P
   const annotations = { [HANDED_OVER_ANNOTATION]: formatTime(systemClock.now()) };
   const body = { metadata: { uid, annotations } };
   await client.resource(pods).patch({ namespace, name }, { type: 'merge', body });
-}
-
-/** Evicts the pod. Returns the reason if a PodDisruptionBudget forbids the eviction. */
-export async function requestEviction(
-  { client }: OpenCluster,
-  pod: Pod,
-  preconditions = {},
-): Promise<string | undefined> {
-  const { namespace = '', name = '', uid } = pod.metadata;
-  const eviction = {
-    apiVersion: 'policy/v1',
-    kind: 'Eviction',
-    metadata: { namespace, name },
-    deleteOptions: { preconditions: { uid, ...preconditions } },
-  };
-  try {
-    await client
-      .resource(pods)
-      .createSubresource({ namespace, name, subresource: 'eviction' }, eviction);
-    return undefined;
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    if (!isTooManyRequests(error) && !isConflict(error)) throw error;
-    const { message, status } = error as StatusError;
-    return status.details?.causes?.[0]?.message ?? message;
-  }
 }

@@ -18,6 +18,7 @@ import { isUnexamined } from '../../../../core/volume-guard/plan/reason.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { isSuspendedFor, resumeCommands } from '../../../owners/plan/suspension.ts';
 import { resumeOwners } from '../../../owners/suspend-owners.ts';
+import type { StopGate } from '../../../stops/stop-gate.ts';
 import {
   blockerObstacle,
   claimWorkloads,
@@ -69,6 +70,7 @@ export interface BlockerScope extends BlockerOptions {
    * stopped.
    */
   readonly intact?: readonly string[];
+  readonly gate: StopGate;
 }
 
 export class Blockers {
@@ -89,18 +91,18 @@ export class Blockers {
 
   /** A dry run of `raise`: throws if a workload's pod template would make `raise` fail. */
   async check(): Promise<void> {
-    const { claims, suspend = false } = this.#scope;
+    const { claims, gate, suspend = false } = this.#scope;
     const workloads = this.#obstaclesOf(await this.#workloadsToBlock(claims));
     await stopUnblockableWorkloads(
       this.#client,
-      { workloads, suspend, isDryRun: true },
+      { workloads, suspend, gate, isDryRun: true },
       this.#work,
     );
   }
 
   /** Resolves when no further pod can start on these PVCs. Throws OrdinalError `ORD_OWNER`. */
   async raise(claims: readonly string[]): Promise<void> {
-    const { holder, backup, annotations, suspend = false } = this.#scope;
+    const { holder, backup, annotations, gate, suspend = false } = this.#scope;
     const workloads = await this.#workloadsToBlock(claims);
     const byBlocker = new Map<string, ClaimWorkload[]>();
     // A blocker is created even if it cannot block the workload, because it shows backups and the
@@ -127,7 +129,11 @@ export class Blockers {
     };
     await allOrFirstError([...byBlocker.values()].map(raise));
     const unblocked = this.#obstaclesOf(workloads, refusals);
-    await stopUnblockableWorkloads(this.#client, { workloads: unblocked, suspend }, this.#work);
+    await stopUnblockableWorkloads(
+      this.#client,
+      { workloads: unblocked, suspend, gate },
+      this.#work,
+    );
     for (const claim of claims) {
       this.#raised.set(
         claim,

@@ -1,8 +1,7 @@
 // Stops the pods that run on some PVCs, once a blocker keeps their successors pending.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { controllerOf, isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
-import { ignoring, isNotFoundOrConflict } from '../../../../core/api/meta/status-error.ts';
-import { pods } from '../../../../core/api/resources.ts';
+import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { ignoring, isConflict } from '../../../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
@@ -11,6 +10,8 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
+import { workloadNameOf } from '../../../stops/read-workload.ts';
+import type { StopGate } from '../../../stops/stop-gate.ts';
 import { activePodsUsing } from '../live/claim-facts.ts';
 import { assertNodeResponds } from '../live/lost-claims.ts';
 
@@ -22,18 +23,15 @@ export const canBeStopped = (pod: Pod) =>
   isTerminating(pod) || (controllerOf(pod)?.kind ?? 'Job') !== 'Job';
 
 export function stopAdvice(pod: Pod): string {
-  const owner = controllerOf(pod);
-  // A Deployment would scale its ReplicaSet up again.
-  const suffix = `-${pod.metadata.labels?.['pod-template-hash']}`;
-  if (owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix))
-    return `scale Deployment ${owner.name.slice(0, -suffix.length)} to zero first`;
+  const owner = workloadNameOf(pod);
+  if (owner?.kind === 'Deployment') return `scale Deployment ${owner.name} to zero first`;
   return `stop ${owner ? `${owner.kind} ${owner.name}` : 'that pod'} first`;
 }
 
 /** Returns the pods of the namespace when none runs on the PVCs any more. */
 export async function stopPodsUsingClaims(
   client: Client,
-  { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
+  { namespace, claims, gate }: { namespace: string; claims: readonly string[]; gate: StopGate },
   work: OperationContext,
 ): Promise<readonly Pod[]> {
   let users: Pod[] = [];
@@ -46,10 +44,7 @@ export async function stopPodsUsingClaims(
         throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action: stopAdvice(pod) });
       }
       await assertNodeResponds(client, pod, work);
-      await client
-        .resource(pods)
-        .delete({ namespace, name: nameOf(pod) }, { preconditions: { uid: uidOf(pod) } })
-        .catch(ignoring(isNotFoundOrConflict));
+      await gate.delete(pod).catch(ignoring(isConflict));
     }
     return users.length === 0 ? all : undefined;
   };

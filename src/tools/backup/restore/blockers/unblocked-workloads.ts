@@ -6,6 +6,7 @@ import { sleep, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { warningOf } from '../../../../core/base/pure/warning.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { apiOf } from '../../../owners/find-owners.ts';
 import { fluxParentWarnings } from '../../../owners/plan/flux-parents.ts';
@@ -18,12 +19,15 @@ import {
   type Owner,
 } from '../../../owners/plan/suspension.ts';
 import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
+import type { StopGate } from '../../../stops/stop-gate.ts';
 import { type ClaimWorkload, readWorkloadOwners } from '../../objects/claim-workloads.ts';
+import { activePodsUsing } from '../live/claim-facts.ts';
 
 export interface UnblockableWorkloads {
   /** The workloads that cannot be blocked, each with the reason. */
   readonly workloads: ReadonlyMap<ClaimWorkload, string>;
   readonly suspend: boolean;
+  readonly gate: StopGate;
   readonly isDryRun?: boolean;
 }
 
@@ -55,8 +59,10 @@ export async function stopUnblockableWorkloads(
   const namespace = namespaceOf(named.object);
   const claims = [...new Set(workloads.flatMap((workload) => workload.claims))];
   const purpose = { command: 'restore', namespace, claims } as const;
-  const suspend = (some: readonly Owner[]) =>
-    suspendOwners(client, { purpose, report: work.warn, owners: some });
+  const suspend = async (some: readonly Owner[]) =>
+    await unblockable.gate.stop(activePodsUsing(claims, await listPods(client, namespace)), () =>
+      suspendOwners(client, { purpose, report: work.warn, owners: some }),
+    );
   // Owners that another command has already suspended are included, so that it does not resume them
   // while this restore relies on their suspension.
   const suspended = await suspend(

@@ -14,6 +14,7 @@ import { hasKeptData } from '../../../../core/api/ordinal/restore-marks.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { StopGate } from '../../../stops/stop-gate.ts';
 import { byNamespace, claimUsers } from '../../objects/claim-users.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
@@ -68,7 +69,8 @@ export async function restoreData(
       objects,
       suspend,
     };
-    const blockers = new Blockers(cluster.client, scope, work);
+    const gate = new StopGate(cluster, 'restore', work);
+    const blockers = new Blockers(cluster.client, { ...scope, gate }, work);
     const restore = { objects, backup, volumes, ignorePlacement, volumeUse, blockers, member };
     try {
       await restoreTogether(cluster, { ...restore, ...outcome, claims }, work);

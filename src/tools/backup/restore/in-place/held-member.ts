@@ -15,6 +15,7 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { deleteSparePod, type StopGate } from '../../../stops/stop-gate.ts';
 import { RESTORED_BY_ANNOTATION, PROTECTED_CLAIMS_ANNOTATION } from '../../plan/blocker-pod.ts';
 import { FILLED_FROM_ANNOTATION, RESTORE_RECORD } from '../../plan/restore-record.ts';
 import { isUsedByOtherRestore, patchPod } from '../blockers/blocker.ts';
@@ -40,6 +41,7 @@ export interface MemberHoldOwner {
   /** The name of the Job that owns the helper pods which fill the volumes. */
   readonly job: string;
   readonly backup: string;
+  readonly gate: StopGate;
   readonly annotations: Readonly<Record<string, string>>;
   /** A pod that the namespace admits, for a member that has none. */
   readonly placeholderSpec: () => Promise<PodSpec | undefined>;
@@ -73,7 +75,7 @@ export function holdMemberStopped(
         timeoutMs: work.timeoutMs ?? OTHER_MS_MAX,
         what,
       });
-      if (!isTerminating(pod)) await api.delete(name, { preconditions: { uid: uidOf(pod) } });
+      if (!isTerminating(pod)) await holder.gate.delete(pod);
       const isOut = async () => {
         const seen = await get();
         return seen && uidOf(seen) === uidOf(pod) && hasStopped(seen) ? seen : undefined;
@@ -113,7 +115,7 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
     if (!pod || heldBy(pod) !== job) return true;
     if (!isTerminating(pod) && pod.spec?.schedulingGates?.[0]?.name === RESTORE_FINALIZER) {
       // A placeholder pod has to be deleted, or it would occupy the member's name forever.
-      await api.delete(name, { preconditions: { uid: uidOf(pod) } });
+      await deleteSparePod(client, pod);
       return undefined;
     }
     const finalizers = (pod.metadata.finalizers ?? []).filter(

@@ -32,6 +32,7 @@ import {
   type LossReason,
   UNEXAMINED,
 } from '../../../../core/volume-guard/plan/reason.ts';
+import { StopGate } from '../../../stops/stop-gate.ts';
 import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import {
   PROTECTED_CLAIMS_ANNOTATION,
@@ -51,6 +52,7 @@ import { patchPod } from '../blockers/blocker.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { assertOnlyHelpersUse, patchClaim } from '../claims/claim-identity.ts';
 import { keptDataWarning } from '../claims/new-volumes.ts';
+import { activePodsUsing } from '../live/claim-facts.ts';
 import { assertNodeResponds, withLostNodeAdvice } from '../live/lost-claims.ts';
 import { hasUnsavedData } from '../plan/claim-state.ts';
 import { ORIGINALS_ANNOTATION, originalsText } from '../plan/copy-record.ts';
@@ -87,6 +89,7 @@ interface Run extends DataReplacement {
   readonly steps: readonly (StoppedMember & { readonly refill: VolumeRefill })[];
   readonly namespace: string;
   readonly blockers: Blockers;
+  readonly gate: StopGate;
   /** Retains the volumes of Terminating PVCs. Undefined with `--discard-previous`. */
   readonly terminatingVolumes: TerminatingClaimVolumes | undefined;
   /** Annotates the stopped members and the blockers. */
@@ -118,7 +121,8 @@ export async function replaceData(
   const lease = { namespace, name: newJobName(), template, parallelism: 0 };
   const job = await createLeasedJob(client, lease, work);
   const placeholderSpec = () => Promise.resolve(template.spec);
-  const holder = { job: lease.name, backup: backup.name, placeholderSpec };
+  const gate = new StopGate(cluster, 'restore', work);
+  const holder = { job: lease.name, backup: backup.name, gate, placeholderSpec };
   const annotations = { [RESTORE_RECORD]: JSON.stringify(wanted.previous?.record ?? {}) };
   const common = { cluster, backup, isClaimNamed, isCopy: isForCopy(decision) };
   const steps = members.map((target, index) => {
@@ -141,7 +145,7 @@ export async function replaceData(
   const scope = { namespace, claims, intact, kept, holder: lease.name, suspend, annotations };
   const blockers = new Blockers(
     client,
-    { ...scope, backup: backup.name, objects: backup.objects },
+    { ...scope, gate, backup: backup.name, objects: backup.objects },
     work,
   );
   const run = {
@@ -149,6 +153,7 @@ export async function replaceData(
     namespace,
     steps,
     blockers,
+    gate,
     terminatingVolumes:
       wanted.previous && !wanted.previous.save
         ? undefined
@@ -197,17 +202,19 @@ async function carryOut(
 
 async function stopApplication(
   cluster: OpenCluster,
-  { steps, blockers, members, terminatingVolumes }: Run,
+  { steps, blockers, gate, members, namespace, terminatingVolumes }: Run,
   work: OperationContext,
 ) {
   const refills = steps.map(({ refill }) => refill);
   await blockers.check();
   await transferAll(refills, (refill) => refill.prepare()).catch(withLostNodeAdvice);
-  await blockers.raise(
-    members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored))),
-  );
+  const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
+  await blockers.raise(claims);
   await terminatingVolumes?.keep();
-  await allOrFirstError(steps.flatMap(({ held }) => held?.stop(work) ?? []));
+  const users = activePodsUsing(claims, await listPods(cluster.client, namespace));
+  await gate.stop(users, () =>
+    allOrFirstError(steps.flatMap(({ held }) => held?.stop(work) ?? [])),
+  );
   await blockers.stopUsers();
   for (const step of steps) await assertNotFilledMeanwhile(cluster, { ...step, blockers });
   await transferAll(refills, (refill) => refill.check());

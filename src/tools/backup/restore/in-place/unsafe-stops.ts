@@ -8,12 +8,8 @@ import {
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
-import {
-  reasonsAgainstStop,
-  type StopRule,
-  type StopReason,
-} from '../../../stops/plan/stop-reasons.ts';
-import { readNextPodFacts } from '../../../stops/read-next-pod.ts';
+import { type StopReason } from '../../../stops/plan/stop-reasons.ts';
+import { StopGate } from '../../../stops/stop-gate.ts';
 import type { ReadBackup } from '../../read/read-backup.ts';
 import type { RestoredMember } from './restored-members.ts';
 import { undoesFailedUpgrade } from './stuck-rollout.ts';
@@ -38,23 +34,24 @@ export async function refuseUnsafeStops(
   { members, backup }: { members: readonly RestoredMember[]; backup: ReadBackup },
   work: OperationContext,
 ): Promise<void> {
-  // A restore that has begun to write must be able to finish.
-  if (members.some(({ unfinished }) => unfinished)) return;
+  const gate = new StopGate({ client }, 'restore', work);
+  const isResumed = members.some(({ unfinished }) => unfinished);
   const reasons: StopReason[] = [];
   for (const { set, member, volumes, surplus } of members) {
     const { pod } = member;
     if (!pod || !isUp(pod)) continue;
     const claims = volumes.flatMap(({ live, loss }) => (!loss && live) || []);
-    const facts = await readNextPodFacts(client, { set, member: { ...member, pod }, claims }, work);
-    const rules: StopRule[] = [];
-    // After a failed upgrade the template may work only with the backup's data.
-    if (!undoesFailedUpgrade(facts, backup)) rules.push('unproven-template');
-    // A member that the backup lacks gets no data, and the restore does not need it to start.
-    if (!surplus) rules.push('no-node', 'missing-config');
-    reasons.push(...reasonsAgainstStop(facts, rules));
+    const own = await gate.review({ set, member: { ...member, pod }, claims }, (facts) => ({
+      isResumed,
+      isSurplus: !!surplus,
+      undoesUpgrade: undoesFailedUpgrade(facts, backup),
+    }));
+    reasons.push(...own);
   }
-  const reason = reasons.find(({ isTransient }) => !isTransient) ?? reasons[0];
+  const refusals = reasons.filter(({ isRefusal }) => isRefusal);
+  const reason = refusals.find(({ isTransient }) => !isTransient) ?? refusals[0];
   if (reason) throw new UnsafeStop(reason);
+  gate.enforce(reasons);
 }
 
 /**

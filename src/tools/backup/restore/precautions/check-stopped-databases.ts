@@ -3,16 +3,16 @@
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isClaim } from '../../../../core/api/meta/group-kind.ts';
-import { titleOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { nameOf, titleOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ordinalOf } from '../../../../core/api/ordinal/pod-identity.ts';
 import { asLoss, type Concern, isLoss } from '../../../../core/base/pure/concern.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
-import { findStrayDatabases } from '../../../stops/find-stray-databases.ts';
 import { actionsOn } from '../../../stops/plan/finding-states.ts';
 import { lossOnStop } from '../../../stops/plan/lost-data.ts';
 import { basisText, stopLossesOf } from '../../../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../../../stops/read-databases.ts';
 import { examineStops } from '../../../stops/review-stops.ts';
+import { StopGate } from '../../../stops/stop-gate.ts';
 import { byNamespace, podsUsing } from '../../objects/claim-users.ts';
 import { claimsOf, emptyInBackup, spareEmptyWorkloads } from '../in-place/empty-workloads.ts';
 import { planInPlace } from '../in-place/in-place-plan.ts';
@@ -50,14 +50,12 @@ export async function databasesOutsideClaims(restore: CheckedRestore): Promise<C
 
 /** The databases of any program whose PVCs are empty. */
 async function strayDatabases(pods: readonly Pod[], restore: CheckedRestore): Promise<Concern[]> {
-  const found = await findStrayDatabases(restore.cluster, pods, restore.work);
+  const found = await new StopGate(restore.cluster, 'restore', restore.work).search(pods);
   if (found.length === 0) return [];
   const claims = await claimsToReplace(restore);
-  const lost = found.find(({ pod }) => claimNames(pod).some((claim) => claims.includes(claim)));
-  if (!lost) return [];
-  return [
-    asLoss('stray-database', lost.message, { object: titleOf(lost.pod), remedy: lost.remedy }),
-  ];
+  const replaced = pods.filter((pod) => claimNames(pod).some((claim) => claims.includes(claim)));
+  const lost = found.find(({ object }) => replaced.some((pod) => object === `pod/${nameOf(pod)}`));
+  return lost ? [lost] : [];
 }
 
 /** Without those of the workloads that are left running, because the backup is empty too. */

@@ -86,6 +86,8 @@ export const REDIS = {
   forgetsPassword: true,
   mayBeCache: true,
   savesOnStop: true,
+  // https://github.com/redis-stack/redis-stack/issues/371
+  startsWithoutExec: /^redis-stack(-server)?$/,
   persistence: {
     ways: [
       // `--save` with an empty argument is followed directly by the next option, or by nothing.

@@ -2,7 +2,7 @@
 import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../../../core/api/apps/set-name-length.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals, podNameOf } from '../../../../core/api/ordinal/members.ts';
@@ -16,6 +16,7 @@ import type { ClusterFacts } from '../facts.ts';
 import { createSchedulingSimulator } from '../pods/explain-placement.ts';
 import { truncatedListText, type Reason, type Step } from '../reason.ts';
 import { snapshotOf } from '../sets/engine-view.ts';
+import { explainRefusal } from '../sets/explain-creation.ts';
 import { explainWait, rangeOf } from '../sets/explain-gate.ts';
 import { isLeavingWait, stepsForFailingLeave } from '../sets/explain-leaving.ts';
 import { explainTemplateReverts } from '../sets/outdated-pods.ts';
@@ -105,12 +106,14 @@ export function rolloutOf(
     snapshot,
     broken.filter((pod) => pod.spec?.nodeName && !missingConfigOf(pod, facts)),
   );
+  const refusal = facts.refusedPods?.get(uidOf(set));
+  const refused = refusal === undefined ? undefined : explainRefusal(set, refusal, undefined);
   const seen = simulateRollout(snapshot, {
     timings,
     obstacles: {
       broken: new Set(broken.map(nameOf)),
       placement: createSchedulingSimulator(facts),
-      missingConfigOf: (pod) => missingConfigOf(pod, facts),
+      missingConfigOf: (pod) => refused ?? missingConfigOf(pod, facts),
       lacksVolume: (pod) => lacksVolume(pod, facts),
       failing,
     },
@@ -196,6 +199,11 @@ function stepForBroken(pod: Pod, snapshot: Snapshot): Step {
 
 const OBSTACLES: Readonly<Record<string, string>> = {
   ConfigMissing: 'cannot start',
+  CreationRefused: 'cannot be created',
+  NoServiceAccount: 'cannot be created',
+  QuotaExceeded: 'cannot be created',
+  WebhookDenies: 'cannot be created',
+  WebhookFails: 'cannot be created',
   RevisionFailed: 'is not expected to become ready',
 };
 

@@ -3,6 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import {
   isTerminating,
   namespaceOf,
+  uidOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { reportedStall } from '../../../../core/api/ordinal/accepted-spec.ts';
@@ -10,6 +11,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { objectArguments, type Command } from '../command.ts';
 import { neededObjectKey, type ClusterFacts, type NeededObject } from '../facts.ts';
 import { makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
+import { explainRefusal } from '../sets/explain-creation.ts';
 import { lacksAmong, lackText, neededBy, type Lack } from './lacking-config.ts';
 import { podsOf } from './owned-pods.ts';
 
@@ -53,8 +55,20 @@ function stays(pod: Pod, { spec, status }: AnySet): boolean {
 }
 
 export function explainNextStart(object: KubernetesObject, facts: ClusterFacts): Reason[] {
-  if (!facts.exists) return [];
-  return lacksAmong(neededAtNextStart(object, facts), facts).map(reasonFor);
+  const lacks = facts.exists ? lacksAmong(neededAtNextStart(object, facts), facts) : [];
+  const refusal = facts.refusedPods?.get(uidOf(object));
+  return [...lacks.map(reasonFor), ...(refusal ? [explainRefusedPod(object, refusal)] : [])];
+}
+
+/** The remedies are those of a pod that has been refused, but there is no event to look at yet. */
+function explainRefusedPod(workload: KubernetesObject, refusal: string): Reason {
+  const { reason, opens } = explainRefusal(workload, refusal, undefined);
+  const hasCommands = reason !== 'CreationRefused';
+  return makeReason('NextStartFails', {
+    message: `a pod that stops cannot start again, because the API server would not admit its next pod: ${refusal}`,
+    opens: `restart no pod until you have corrected that in the namespace or in the template${hasCommands ? ':' : ''}`,
+    commands: hasCommands ? opens.flatMap(({ commands }) => commands) : [],
+  });
 }
 
 /** Whether a running pod has started with the missing values, and may have their last copy. */

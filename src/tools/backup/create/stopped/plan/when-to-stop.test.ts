@@ -29,6 +29,7 @@ const MEMBER: CopyFacts = {
   isStrandedAtStop: false,
   needsStopToSave: false,
   savesKeys: true,
+  losesLastWrites: false,
   forgetsKeys: false,
   staysUnchangedAfterSave: false,
 };
@@ -54,6 +55,7 @@ test.for<[string, Partial<CopyFacts>, string]>([
     'leave-out',
   ],
   ['a Redis that cannot save', { savesKeys: false }, 'copy-in-use'],
+  ['a Redis that may be killed with unsaved keys', { losesLastWrites: true }, 'copy-in-use'],
   ['an idle Redis that never saves', { forgetsKeys: true, ...idle }, 'copied'],
   ['a Redis that never saves, beside a writer', { forgetsKeys: true }, 'stop'],
   ['a Deployment that writes', deployment, 'stop'],
@@ -105,8 +107,6 @@ test('nobody waits for the peers of a Deployment, or of a member that could not 
 });
 
 const WITH_FILES: LastFacts = {
-  mayMissSignal: false,
-  savesKeysAgain: false,
   isEmpty: false,
   mayWriteOnStop: false,
   staysEmpty: true,
@@ -117,12 +117,6 @@ test.for<[string, Partial<LastFacts>, string]>([
   ['empty volumes', { isEmpty: true }, 'copied'],
   ['volumes that get their first file', { isEmpty: true, staysEmpty: false }, 'stop'],
   ['a program that writes when it stops', { isEmpty: true, mayWriteOnStop: true }, 'stop'],
-  ['a Redis that may be killed with unsaved keys', { mayMissSignal: true }, 'copy-in-use'],
-  [
-    'a Redis that may be killed, and has saved',
-    { mayMissSignal: true, savesKeysAgain: true },
-    'stop',
-  ],
 ])('the last verdict on %s', ([, facts, verdict]) => {
   expect(follow(decideBeforeStop, { ...WITH_FILES, ...facts }).verdict).toBe(verdict);
 });

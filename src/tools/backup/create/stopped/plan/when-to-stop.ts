@@ -21,6 +21,8 @@ export interface CopyFacts {
   readonly needsStopToSave: boolean;
   /** Each Redis has written its keys or does so when it is stopped, or there is none. */
   readonly savesKeys: boolean;
+  /** A Redis may miss the signal, and cannot be kept from accepting writes after its last save. */
+  readonly losesLastWrites: boolean;
   /** A Redis has no save points, so a stop would erase its keys. */
   readonly forgetsKeys: boolean;
   /** Like `staysUnchanged`, but after the keys were saved. */
@@ -29,10 +31,6 @@ export interface CopyFacts {
 
 /** What is known once the helper pod runs. It is not asked about exclusive volumes. */
 export interface LastFacts {
-  /** A Redis may be killed without the save with which it usually stops. */
-  readonly mayMissSignal: boolean;
-  /** Clients have kept writing while the helper pod started. */
-  readonly savesKeysAgain: boolean;
   /** Pods run, and their volumes have no file. A stop would erase any data that is elsewhere. */
   readonly isEmpty: boolean;
   /** A program, such as Redis, may write its first file when it stops. */
@@ -62,11 +60,11 @@ const RULES: Rules<CopyFacts, Verdict | Refusal> = [
   [{ isMember: false, isStrandedAtStop: true, staysUnchanged: true }, 'copied'],
   [{ isStrandedAtStop: true }, 'refuse'],
   [{ savesKeys: false }, 'copy-in-use'],
+  [{ losesLastWrites: true }, 'copy-in-use'],
   [{ forgetsKeys: true, staysUnchangedAfterSave: true }, 'copied'],
 ];
 
-const LAST_RULES: Rules<LastFacts, Verdict> = [
-  [{ mayMissSignal: true, savesKeysAgain: false }, 'copy-in-use'],
+const LAST_RULES: Rules<LastFacts, 'copied'> = [
   [{ isEmpty: true, mayWriteOnStop: false, staysEmpty: true }, 'copied'],
 ];
 
