@@ -38,6 +38,7 @@ import {
   type MoveInProgress,
 } from './move-state.ts';
 import { bringNewObjects, bringRest, compareObjects } from './moving-objects.ts';
+import { isGated } from './plan/group/workloads.ts';
 import { copiedNames, hasRequiredAntiAffinity, podNames } from './plan/moving-pods.ts';
 import { drainBlockingBudget } from './plan/new-objects.ts';
 import { nextMoveStep } from './plan/next-step.ts';
@@ -368,7 +369,9 @@ export class Mover {
 
   async #changeWorkloads(sites: MoveInProgress['sites'], view: MoveView, step: WorkloadStep) {
     const { side, action } = step;
-    if (action === 'stop' || action === 'start') this.carrier.disturb(side);
+    // KEDA may scale a workload with the gate again and again, which must not restart the copy.
+    const mayHaveRun = action === 'stop' && !step.workloads.every(isGated);
+    if (mayHaveRun || action === 'start') this.carrier.disturb(side);
     if (action === 'start' && step.workloads.some(hasRequiredAntiAffinity))
       await this.carrier.close();
     if (action === 'replace') await this.#bringObjects(sites, view, otherSide(side));

@@ -23,6 +23,9 @@ test.each([
   ['a release of two sets', 'kill', 5],
   ['a release of two sets', 'interrupt', 5],
   ['a release of three sets', 'kill', 10],
+  ['Deployments and a CronJob', 'kill', 4],
+  ['an application with a set', 'kill', 9],
+  ['an application with a set', 'interrupt', 9],
 ] as const)(
   'a move of %s can be resumed or reversed after one %s at any write',
   async (_, type, seed) => {
@@ -43,6 +46,20 @@ test('the simulation detects a release whose sets have no common decision', asyn
     found.push((await runMove(seed, 'decides-alone')).violation?.invariant);
   expect(found).toContain('oneClusterAtATime');
 }, 600_000);
+
+test.each<[MoveBug, string]>([
+  ['has-no-gate', 'oneClusterWritesClaim'],
+  ['overlooks-workloads', 'keepsAcknowledgedWrites'],
+])(
+  'the simulation detects the move of an application that %s',
+  async (bug, invariant) => {
+    const found: (string | undefined)[] = [];
+    for (let seed = 4; seed < 200 && !found.includes(invariant); seed += 5)
+      found.push((await runMove(seed, bug)).violation?.invariant);
+    expect(found).toContain(invariant);
+  },
+  600_000,
+);
 
 test.each<[MoveBug, RegExp]>([
   ['skips-last-pass', /^keepsAcknowledgedWrites$/],

@@ -27,6 +27,7 @@ import {
   isGated,
   isOutdated,
   isStopped,
+  mayWrite,
   namesakeOf,
   pendingStopOf,
   scaleOf,
@@ -104,7 +105,7 @@ function stopWorkloads(
     );
     if (stop) return stop;
     const what = pendingStopOf(group, workloads);
-    if (what) return { type: 'wait', what, busy: side };
+    if (what) return { type: 'wait', what, ...(mayWrite(group) && { busy: side }) };
   }
   // Such a pod has lost its ReplicaSet or its Job.
   const [pod] = rounds.flat().length === group.workloads.length ? group.pods : [];

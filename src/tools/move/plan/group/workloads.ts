@@ -104,6 +104,8 @@ const mayRunPods = (job: Job) =>
     ({ type, status }) => status === 'True' && (type === 'Complete' || type === 'Failed'),
   );
 
+export const mayWrite = ({ pods, jobs }: GroupView) => pods.length > 0 || jobs.some(mayRunPods);
+
 export function podsOfWorkload(group: GroupView, workload: Workload): Pod[] {
   const makers = [...group.replicaSets, ...group.jobs].filter((one) =>
     isControlledBy(one, workload),
