@@ -111,6 +111,9 @@ describeWithPods('ordinal move release/NAME', () => {
       );
       await inEach('old', 'touch /data/first');
       await expectAt('next', 'old', await run(move));
+      expect((await attempt('kubectl rollout undo deploy/web')).stderr).toMatch(
+        /no rollout history|no last revision/,
+      );
       await run('helm upgrade shop chart --kube-context next --set limit=200,release=2');
       await run('kubectl --context next rollout status deploy/web');
       await inEach('next', 'mv /data/first /data/second');

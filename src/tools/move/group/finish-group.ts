@@ -1,5 +1,6 @@
 // Ends the move of a group, as finish-move.ts does for a set. The workloads on the side without the
 // data keep their gate. Each step is idempotent, and the record is removed last.
+import type { Job, ReplicaSet } from '../../../core/api/generated/types.ts';
 import {
   nameOf,
   namespacedName,
@@ -45,7 +46,7 @@ export async function finishGroupMove(
   { home, away, record }: MoveView,
 ): Promise<void> {
   if (record.atHome > 0) {
-    await unmark(sites.away, away);
+    await leave(sites.away, away);
     await changeSet(sites.away, away.set, { annotations: { [MOVE_OWNER_ANNOTATION]: null } });
     await settle(sites.home, home, { record, source: home });
     await changeSet(sites.home, home.set, { annotations: NO_RECORD });
@@ -57,7 +58,7 @@ export async function finishGroupMove(
   await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
   await copyClaimManagers(sites.away, { home, away, record });
   await settle(sites.away, away, { record, source: home });
-  await unmark(sites.home, home);
+  await leave(sites.home, home);
   const arrival = {
     [MOVE_OWNER_ANNOTATION]: null,
     [PLACEHOLDER_FOR_ANNOTATION]: null,
@@ -85,16 +86,25 @@ export async function finishGroupAtSource(site: MoveCluster, carrier: AnySet, re
   await changeSet(site, carrier, { annotations: NO_RECORD });
 }
 
-/** `kubectl rollout undo` would copy the annotations of a ReplicaSet back to its Deployment. */
-async function unmark(site: MoveCluster, { group }: SideView, isDone = false): Promise<void> {
-  for (const workload of isDone ? [] : group!.workloads.filter(isMarked))
+/** Without the earlier ReplicaSets, `kubectl rollout undo` cannot remove the gate. */
+async function leave(site: MoveCluster, { group }: SideView): Promise<void> {
+  const earlier = group!.replicaSets.filter((one) => !isGated(one) && one.spec?.replicas === 0);
+  await deleteMakers(site, earlier);
+  for (const workload of group!.workloads.filter(isMarked))
     await patchWorkload(site, workload, { annotations: NO_MARKS });
-  const body = { metadata: { annotations: { ...NO_MARKS, [PLACEHOLDER_FOR_ANNOTATION]: null } } };
-  for (const one of group!.replicaSets.filter((set) => isMarked(set) && !isGated(set)))
-    await site.client
-      .resource(replicaSets)
-      .patch(namespacedName(one), { type: 'merge', body })
-      .catch(ignoring(isNotFound));
+}
+
+async function deleteMakers({ client }: MoveCluster, makers: readonly (ReplicaSet | Job)[]) {
+  const [replicaSetApi, jobApi] = [client.resource(replicaSets), client.resource(jobs)];
+  for (const one of makers) {
+    const { uid, resourceVersion } = one.metadata;
+    const options = {
+      preconditions: { uid, resourceVersion },
+      propagationPolicy: 'Background',
+    } as const;
+    const api = one.kind === jobs.kind ? jobApi : replicaSetApi;
+    await api.delete(namespacedName(one), options).catch(ignoring(isNotFound));
+  }
 }
 
 /** Gives the running workloads their field managers, and removes what still has the gate. */
@@ -111,18 +121,15 @@ async function settle(
     const managers = managedFields.length > 0 && { managedFields };
     await patchWorkload(site, workload, { annotations: NO_MARKS, ...managers });
   }
-  await unmark(site, side, true);
+  // `kubectl rollout undo` would copy the annotations of a ReplicaSet back to its Deployment.
+  const body = { metadata: { annotations: { ...NO_MARKS, [PLACEHOLDER_FOR_ANNOTATION]: null } } };
+  for (const one of group.replicaSets.filter((set) => isMarked(set) && !isGated(set)))
+    await site.client
+      .resource(replicaSets)
+      .patch(namespacedName(one), { type: 'merge', body })
+      .catch(ignoring(isNotFound));
   // A rollback to such a ReplicaSet would never start, and such a Job can block its CronJob.
-  const [replicaSetApi, jobApi] = [site.client.resource(replicaSets), site.client.resource(jobs)];
-  for (const one of [...group.replicaSets, ...group.jobs].filter(isGated)) {
-    const { uid, resourceVersion } = one.metadata;
-    const options = {
-      preconditions: { uid, resourceVersion },
-      propagationPolicy: 'Background',
-    } as const;
-    const api = one.kind === jobs.kind ? jobApi : replicaSetApi;
-    await api.delete(namespacedName(one), options).catch(ignoring(isNotFound));
-  }
+  await deleteMakers(site, [...group.replicaSets, ...group.jobs].filter(isGated));
 }
 
 /** Otherwise Helm's next server-side apply of a larger size would report a conflict. */
