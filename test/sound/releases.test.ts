@@ -78,6 +78,11 @@ const TWINS: Record<string, [unsound: Release, refusal: RegExp, sound: Release]>
     /has a PVC \(files\).*add --at-once/s,
     { isAtOnce: undefined, source: stateless },
   ],
+  'the PVC of a former member without --at-once': [
+    { isAtOnce: undefined, source: { ...stateless, old: claim('data-db-1', 'pv-old') } },
+    /has a PVC \(data-db-1\)/,
+    { isAtOnce: undefined, source: { ...stateless, old: claim('data-db-1', undefined) } },
+  ],
   'a CronJob on the PVC of the only set without --at-once': [
     {
       isAtOnce: undefined,
@@ -123,7 +128,7 @@ const TWINS: Record<string, [unsound: Release, refusal: RegExp, sound: Release]>
   ],
   'a ClusterRole that the target lacks': [
     { source: { role } },
-    /ClusterRole reader.*kubectl get clusterrole.rbac.authorization.k8s.io\/reader -o json --context a \| kubectl create/s,
+    /ClusterRole reader.*kubectl get clusterrole.rbac.authorization.k8s.io\/reader -o json --context a \|.*kubectl apply --server-side/s,
     { source: { role }, target: [role] },
   ],
   'a PVC of that name with other storage': [

@@ -131,4 +131,37 @@ describeWithPods('ordinal move release/NAME', () => {
       expect(await others('old')).toBe('0 false');
     },
   );
+
+  test(
+    'moves one Deployment, after the printed command has made room for its PVC',
+    { timeout: 600_000 },
+    async (context) => {
+      const { attempt, run } = await prepare(context, 'helm');
+      const files = (cluster: string) =>
+        run(`kubectl --context ${cluster} exec deploy/web -- ls /data | grep -v lost`);
+      for (const cluster of ['old', 'next']) {
+        await run(
+          `helm install shop chart --kube-context ${cluster} && kubectl --context ${cluster} rollout status deploy/web`,
+        );
+        await run(`kubectl --context ${cluster} exec deploy/web -- touch /data/of-${cluster}`);
+      }
+      const move = 'ordinal move deploy/web --to next --at-once';
+      for (const refusal of [
+        /next already runs deployment\/web/,
+        /ordinal.* reassign pvc\/uploads/,
+      ]) {
+        const { stderr } = await attempt(move);
+        expect(stderr).toMatch(refusal);
+        await run(`${commandsIn(stderr)}\nkubectl --context next wait pod -l app=web --for=delete`);
+      }
+      expect(await run(move)).toContain('deployment/web runs at next');
+      expect(await files('next')).toBe('of-old\n');
+      expect((await attempt('ordinal backup backups deploy/web')).stderr).toContain(
+        'ORD_BACKUP_MOVED',
+      );
+      await run('kubectl --context next exec deploy/web -- touch /data/later');
+      await run(`${move} --back`);
+      expect(await files('old')).toBe('later\nof-old\n');
+    },
+  );
 });

@@ -154,22 +154,13 @@ function missingObjectsError(
     commandLine(commandIn(site, commandOf('kubectl', ...args)));
   const lines = missing.map((object) => {
     const type = [object.kind.toLowerCase(), apiGroupOf(object)].filter(Boolean).join('.');
-    const free = [
-      'patch',
-      '--local',
-      '-f',
-      '-',
-      '--type',
-      'merge',
-      '-p',
-      '{"spec":{"claimRef":null}}',
-      '-o',
-      'json',
-    ];
+    const binding = object.kind === 'PersistentVolume' && { spec: { claimRef: null } };
+    const patch = JSON.stringify({ metadata: { uid: null, resourceVersion: null }, ...binding });
     const steps = [
       kubectl(from, 'get', `${type}/${nameOf(object)}`, '-o', 'json'),
-      ...(object.kind === 'PersistentVolume' ? [kubectl(from, ...free)] : []),
-      kubectl(to, 'create', '--field-manager', 'helm', '-f', '-'),
+      kubectl(from, 'patch', '--local', '-f', '-', '--type', 'merge', '-p', patch, '-o', 'json'),
+      // With any other field manager, Helm's next server-side apply would report a conflict.
+      kubectl(to, 'apply', '--server-side', '--field-manager', 'helm', '-f', '-'),
     ];
     return `\n  ${steps.join(' | ')}`;
   });

@@ -9,6 +9,7 @@ import type { ClusterFacts } from '../facts.ts';
 import { withoutDirectChange } from '../helm-remedies.ts';
 import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 import { explainDeletion, explainUnobservedSpec } from './explain-controller.ts';
+import { explainWorkloadMove } from './explain-moved-workload.ts';
 
 export function explainAutoscaler(
   scaler: HorizontalPodAutoscaler,
@@ -76,6 +77,8 @@ function explainFault(
   const since = active.lastTransitionTime;
   if (active.reason !== 'ScalingDisabled')
     return explainMetrics(target, active.message ?? '', since);
+  const move = explainWorkloadMove(target);
+  if (move) return { ...move, message: `for ${targetText(scaler)}, ${move.message}` };
   return makeReason('ScalingDisabled', {
     message: `${targetText(scaler)} is scaled to 0, which disables autoscaling`,
     since,

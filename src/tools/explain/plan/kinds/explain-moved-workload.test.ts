@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { MOVES_TO, MOVES_WITH } from '../../../../core/api/ordinal/move-group.ts';
 import { MOVED_GATE } from '../../../../core/api/ordinal/move-record.ts';
 import { buildFacts } from '../facts.fixture.ts';
+import { explainAutoscaler } from './explain-autoscaler.ts';
 import { explainCronJob } from './explain-cronjob.ts';
 import { explainDeployment } from './explain-deployment.ts';
 
@@ -39,3 +40,23 @@ test.each([
     expect(explainBoth(marks).map((wait) => wait.reason)).toEqual([reason, reason]);
   },
 );
+
+test('an autoscaler gets no advice to scale a Deployment that a move has stopped', () => {
+  const metadata = { namespace: 'shop', name: 'web' };
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
+  const { apiVersion, kind } = scaleTargetRef;
+  const deployments = [
+    { apiVersion, kind, metadata, spec: { replicas: 0, selector: {}, template } },
+  ];
+  const conditions = [{ type: 'ScalingActive', status: 'False', reason: 'ScalingDisabled' }];
+  const scaler = {
+    apiVersion: 'autoscaling/v2',
+    kind: 'HorizontalPodAutoscaler',
+    metadata,
+    spec: { scaleTargetRef, maxReplicas: 3 },
+    status: { conditions, desiredReplicas: 0 },
+  };
+  expect(explainAutoscaler(scaler, { ...buildFacts({}), deployments }).waits).toMatchObject([
+    { reason: 'Moved' },
+  ]);
+});

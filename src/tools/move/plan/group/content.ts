@@ -6,7 +6,7 @@ import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
 import { groupKindOf, isClaim } from '../../../../core/api/meta/group-kind.ts';
 import { controllerOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { isSet, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { claimNames, ordinalsOf } from '../../../../core/api/ordinal/members.ts';
+import { claimNames, isClaimOfSet, ordinalsOf } from '../../../../core/api/ordinal/members.ts';
 import { SHARED_STORAGE } from '../../../../core/api/ordinal/move-group.ts';
 import {
   annotationOf,
@@ -75,6 +75,11 @@ export function contentOf(
   const isPortable = (object: KubernetesObject) =>
     /^(Secret|ConfigMap)$/.test(object.kind) ||
     !(controllerOf(object) || budgets.includes(nameOf(object)));
+  // An apply during or after a move creates such PVCs, and so does the set when it needs them.
+  const isEmptyOfSet = ({ metadata, spec }: PersistentVolumeClaim) =>
+    !spec?.volumeName &&
+    !mounted.has(metadata.name!) &&
+    sets.some((set) => isClaimOfSet(set, metadata.name!));
   const isJob = (object: KubernetesObject) => groupKindOf(object) === 'batch/Job';
   const isRest = (object: KubernetesObject) =>
     isSet(object)
@@ -87,7 +92,9 @@ export function contentOf(
     workloads,
     claims: objects
       .filter(isClaim)
-      .filter((claim) => !claimsOfSets.has(nameOf(claim)) && !isLeftBehind(claim)),
+      .filter(
+        (claim) => !claimsOfSets.has(nameOf(claim)) && !isLeftBehind(claim) && !isEmptyOfSet(claim),
+      ),
     claimsOfSets,
     jobs: own.filter(isJob),
   };
