@@ -64,3 +64,14 @@ test("the budget of a move gets no warning, but the user's own like it does", ()
   expect(rulesWith('db-ordinal-move')).toEqual([]);
   expect(rulesWith('db-own')).not.toEqual([]);
 });
+
+test('the Deployments of a release that has no set get one finding, with the command', () => {
+  const marks = { 'ordinal.dev/moves-with': 'release/db', 'ordinal.dev/moves-to': 'next' };
+  const metadata = { annotations: { ...MOVER, ...OF_HELM, ...marks } };
+  const deployments = ['web', 'worker'].map((name) =>
+    objectOf('apps/v1 Deployment', name, { metadata }),
+  );
+  expect(movesIn(...deployments)).toMatchObject([
+    { steps: [{ commands: ['ordinal move release/db -n shop --at-once --to=next'] }] },
+  ]);
+});

@@ -1,7 +1,7 @@
 // A group is what a move takes besides sets: Deployments, CronJobs, and the PVCs of no member. It
 // moves like a set with one member, and a ConfigMap in each cluster has that set's annotations.
 import type { ManagedFieldsEntry } from '../generated/types.ts';
-import type { KubernetesObject } from '../meta/object.ts';
+import { namespaceOf, type KubernetesObject } from '../meta/object.ts';
 
 export const GROUP_KIND = 'ConfigMap';
 
@@ -42,3 +42,14 @@ export const isValidGroup = ({ subject, workloads, sharedStorage }: WorkloadGrou
 export const groupNameOf = (subject: string) => `ordinal-move.${subject.replace('/', '.')}`;
 
 export const isGroup = ({ kind }: Pick<KubernetesObject, 'kind'>) => kind === GROUP_KIND;
+
+/** Anybody who can edit a workload can write the annotation, and it ends up in a command. */
+const SUBJECT = /^(release|deployment)\/[a-z0-9][a-z0-9.-]*$/;
+
+/** The move that a workload is part of. Only the cluster where that began has `to` and `resume`. */
+export function moveOfWorkload(workload: KubernetesObject) {
+  const { [MOVES_WITH]: subject = '', [MOVES_TO]: to } = workload.metadata.annotations ?? {};
+  if (!SUBJECT.test(subject)) return undefined;
+  const resume = ['move', subject, '-n', namespaceOf(workload), '--at-once', `--to=${to}`];
+  return { subject, to, resume: to === undefined ? undefined : resume };
+}

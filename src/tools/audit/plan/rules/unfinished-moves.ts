@@ -2,6 +2,7 @@
 import { helmReleaseOf } from '../../../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { moveOfWorkload } from '../../../../core/api/ordinal/move-group.ts';
 import {
   annotationOf,
   MOVE_ANNOTATION,
@@ -20,7 +21,7 @@ const isMoving = (object: KubernetesObject) =>
 /** The workloads of one release move together, and get one finding. */
 export const unfinishedMovesRule: AuditRule = ({ inventory }) => {
   const moves = new Map<string, KubernetesObject[]>();
-  for (const object of listOf(inventory, ...WORKLOAD_RESOURCES).filter(isMoving))
+  for (const object of listOf(inventory, ...WORKLOAD_RESOURCES, 'cronjobs.batch').filter(isMoving))
     append(moves, `${namespaceOf(object)}/${helmReleaseOf(object) ?? nameOf(object)}`, object);
   return [...moves.values()].map(findingOf);
 };
@@ -32,9 +33,13 @@ function findingOf(objects: readonly KubernetesObject[]): AuditFinding {
   const finding = { rule: 'move-unfinished', severity: 'error', object, others } as const;
   const state =
     'is running or was interrupted, so pods may be stopped, or run in the other cluster';
-  if (typeof record === 'object') {
+  const resume =
+    typeof record === 'object'
+      ? resumeArgumentsOf(object as AnySet, record)
+      : moveOfWorkload(object)?.resume;
+  if (resume) {
     const how = 'If the command is no longer running, resume it, or reverse it by adding --back:';
-    const commands = [commandOf('ordinal', ...resumeArgumentsOf(object as AnySet, record))];
+    const commands = [commandOf('ordinal', ...resume)];
     return {
       ...finding,
       message: `A move to another cluster ${state}.`,
