@@ -1,9 +1,13 @@
 // Prepares a move by creating the set's dependencies and an empty set in the target cluster. Each
 // step is idempotent, and the record that marks the move as begun is written last.
+import { resourcePath } from '../../core/api/resource-definition.ts';
+import { unknownFieldsOf } from '../../core/client/unknown-fields.ts';
+import { statefulSets } from '../../core/api/resources.ts';
+import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
-import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isSet, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,
   isOutdatedPlaceholder,
@@ -117,6 +121,7 @@ export async function checkAdmission(
   const isPrepared = target.set && !isOutdatedPlaceholder(target.set, source.set);
   const to = { site: route.to, set: (isPrepared && target.set) || source.set };
   const from = { ...source, site: route.from };
+  if (!isPrepared && isSet(source.set)) await refuseUnknownFields(route.to, source.set);
   for (const ordinal of membersOf(record)) {
     await operations.checkAdmission(copyRequestOf({ from, to, record }, ordinal));
   }
@@ -129,6 +134,16 @@ export async function checkAdmission(
   const set = isPrepared ? to.set : emptyTargetSet(source.set, source.set, classes);
   const claims = { ordinals: membersOf(record), present: target.claims, storageClass };
   return await tryTargetClaims({ from, to: { ...to, set }, record, ...claims }, demand);
+}
+
+async function refuseUnknownFields(to: MoveEndpoints['to'], set: AnySet): Promise<void> {
+  const resource = set.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
+  const path = resourcePath(resource, { namespace: set.metadata.namespace ?? '' });
+  const fields = await unknownFieldsOf(to.client, set, path);
+  if (fields.length === 0) return;
+  const message = `${nameOf(set)} would lose ${fields.join(', ')}, which ${to.name} does not know`;
+  const action = 'upgrade that cluster, or first remove those fields from the set';
+  throw new OrdinalError('ORD_MOVE_REFUSED', message, { action });
 }
 
 /**
@@ -239,7 +254,7 @@ async function ensureTargetSet(
   if (targetSet) {
     const mark = isPlaceholderFor(targetSet, set)
       ? annotationOf(targetSet, PLACEHOLDER_FOR_ANNOTATION)!
-      : uidOf(set);
+      : firstUidOf(set);
     const annotations = { [PLACEHOLDER_FOR_ANNOTATION]: mark, [DIFFERED_ANNOTATION]: differed };
     const spec = {
       ...overriddenFieldsPatch(targetSet, shape),

@@ -1,7 +1,8 @@
 // Ends a move once all members are in one cluster. That cluster's set gets its original spec back.
 // The other set remains without members, and its PVCs are kept. Each step is idempotent, and the
 // record is removed last.
-import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
+import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
+import { nameOf, namespacedName, namespaceOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import { originMark } from '../../core/api/ordinal/data-origin.ts';
 import {
@@ -54,7 +55,7 @@ export async function finishMove(
     return await finishMoveAtSource(sites.home, home, record);
   }
   await markClaims(sites.away, away, { record, copyOf: null, sources: home.claims });
-  await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
+  await markClaims(sites.home, home, { record, copyOf: firstUidOf(away.set) });
   await release(sites.home, home, record);
   let arrived = away.set;
   if (annotationOf(arrived, PLACEHOLDER_FOR_ANNOTATION) !== undefined) {

@@ -1,4 +1,5 @@
 // Manages the volume copies of the members in transit, and tracks their progress.
+import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespacedName, uidOf } from '../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../core/api/meta/quantity.ts';
@@ -150,7 +151,7 @@ export class VolumeTransfer {
     const { uid, resourceVersion } = target.metadata;
     const annotations = {
       [UNEXAMINED]: null,
-      [COPY_OF_ANNOTATION]: uidOf(original),
+      [COPY_OF_ANNOTATION]: firstUidOf(original),
       [COPIED_FROM_ANNOTATION]: uidOf(source),
     };
     await api.patch(name, {

@@ -125,12 +125,18 @@ describeWithPods('ordinal move', () => {
     expect(ofReplicas.map(({ manager }) => manager)).toEqual(['kubectl-client-side-apply']);
 
     await shop(next, 'patch', 'sts/web', '-p', '{"spec":{"revisionHistoryLimit":3}}');
+    // The set gets a new UID. A mounted ext4 may be unable to grow, which does not matter here.
+    const expansion = ['expand', 'sts/web', '120Mi', '--volume=log', '--timeout=5s', '-n', 'shop'];
+    const expanded = await ordinal(expansion, { env: next.environment });
+    expect(expanded.stdout, expanded.stderr).toContain('has 120Mi in its claim template');
     const back = await move('--back', '--at-once');
     expect(back, back.stderr).toMatchObject({ code: 0 });
     const inNext = `--kubeconfig ${next.ready.kubeconfig} --context next`;
     expect(back.stdout).toContain(`kubectl ${inNext} -n shop delete`);
     expect(await names(next, 'pods')).toEqual([]);
     expect(await old.field('sts web', '{.spec.revisionHistoryLimit}', '-n', 'shop')).toBe('3');
+    const size = '{.spec.volumeClaimTemplates[1].spec.resources.requests.storage}';
+    expect(await old.field('sts web', size, '-n', 'shop')).toBe('120Mi');
     for (const pod of ['web-0', 'web-1']) {
       const thrice = 'until [ $(grep -c first /log/lasts) = 3 ]; do sleep 0.1; done';
       const told = await inPod(old, pod, `${thrice}; cat /data/life /log/lasts`);

@@ -1,9 +1,10 @@
 // The state of `ordinal move`, which is stored entirely on the source and target sets so that a
 // later command can resume the move.
+import { firstUidOf } from './first-uid.ts';
 import { memoized } from '../../base/pure/memoize.ts';
 import type { ManagedFieldsEntry, PodSpec } from '../generated/types.ts';
 import { fnv32 } from '../meta/fnv.ts';
-import { nameOf, namespaceOf, uidOf } from '../meta/object.ts';
+import { nameOf, namespaceOf } from '../meta/object.ts';
 import type { AnySet, AnySetSpec } from './any-set.ts';
 import { claimNames, ordinalsOf, ordinalState } from './members.ts';
 import { GROUP_KIND, isValidGroup, type WorkloadGroup } from './move-group.ts';
@@ -229,11 +230,11 @@ export function claimNamesOf(
 export function placeholderReferenceTo(set: AnySet): string {
   const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
-  return `${uidOf(set)} ${fnv32(JSON.stringify(rest)).toString(16)}`;
+  return `${firstUidOf(set)} ${fnv32(JSON.stringify(rest)).toString(16)}`;
 }
 
 export const isPlaceholderFor = (empty: AnySet | undefined, set: AnySet) =>
-  annotationOf(empty, PLACEHOLDER_FOR_ANNOTATION)?.split(' ')[0] === uidOf(set);
+  annotationOf(empty, PLACEHOLDER_FOR_ANNOTATION)?.split(' ')[0] === firstUidOf(set);
 
 /**
  * True if a move left this empty placeholder for a different set, or for an older spec of `set`. A

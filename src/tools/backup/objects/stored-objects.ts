@@ -1,6 +1,7 @@
 // Which objects a backup stores, and in what form. It omits what the cluster recreates by itself
 // and what describes one particular cluster. The rules are listed in docs/reference/backup.md.
 // Pure.
+import { FIRST_UID_ANNOTATION } from '../../../core/api/ordinal/first-uid.ts';
 import type {
   Job,
   JobCondition,
@@ -182,6 +183,7 @@ const LOCAL_ANNOTATIONS = [
   UNEXAMINED,
   REPLACED_DATA,
   DATA_ORIGIN,
+  FIRST_UID_ANNOTATION,
   REPLACE_VOLUME_ANNOTATION,
   'kubernetes.io/service-account.uid',
   'pv.kubernetes.io/bind-completed',

@@ -189,7 +189,7 @@ async function tryRest(site: MoveCluster, rest: readonly KubernetesObject[]): Pr
     const { uid: _uid, ownerReferences: _owners, ...metadata } = all;
     const trial = {
       path: collectionOf(object, kind),
-      query: { dryRun: 'All' },
+      query: { dryRun: 'All', fieldValidation: 'Strict' },
       body: { ...plain, metadata },
     };
     await site.client.transport.request({ method: 'POST', ...trial }).catch((error: unknown) => {

@@ -1,4 +1,5 @@
 // Builds the objects that a move creates in the target cluster: the empty set, PVCs and a PDB.
+import { firstUidOf } from '../../../core/api/ordinal/first-uid.ts';
 import type {
   PersistentVolumeClaim,
   PodDisruptionBudget,
@@ -95,7 +96,7 @@ export function reasonToOverwrite(
   { source, original }: { source: PersistentVolumeClaim; original: AnySet },
 ): LossReason | undefined {
   if (isUnexamined(target)) return undefined;
-  if (annotationOf(target, COPY_OF_ANNOTATION) === uidOf(original))
+  if (annotationOf(target, COPY_OF_ANNOTATION) === firstUidOf(original))
     return { is: 'own-copy', of: 'the move' };
   // Moves by earlier versions of Ordinal did not record the source PVC, so a missing annotation
   // counts as a match.
@@ -132,7 +133,7 @@ export function claimFor(
   const selecting = selector && !wasProvisioned && { selector };
   const marks = {
     ...annotations,
-    [COPY_OF_ANNOTATION]: uidOf(original),
+    [COPY_OF_ANNOTATION]: firstUidOf(original),
     [COPIED_FROM_ANNOTATION]: uidOf(portable),
     [UNEXAMINED]: 'move',
   };

@@ -1,4 +1,5 @@
 // Finds the obstacles to a move, before anything is changed.
+import { firstUidOf } from '../../../core/api/ordinal/first-uid.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { apiGroupOf } from '../../../core/api/meta/group-kind.ts';
 import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-release.ts';
@@ -34,7 +35,7 @@ import { startObstacle } from './target-start.ts';
 import type { SideView } from './view.ts';
 
 export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
-  annotationOf(claim, COPY_OF_ANNOTATION) === uidOf(set);
+  annotationOf(claim, COPY_OF_ANNOTATION) === firstUidOf(set);
 
 /**
  * The PVCs that the pod template references by name, unless the target cluster already has an

@@ -1,4 +1,5 @@
 // What a restore refuses, reports or asks before it changes anything.
+import { droppedFields } from './check-fields.ts';
 import {
   obtainConsent,
   refuseUnconfirmable,
@@ -69,6 +70,7 @@ const PRECAUTIONS: readonly Precaution[] = [
   otherImages,
   restoredDatabases,
   replicasInOtherSets,
+  droppedFields,
   lostDataSources,
   newerReleasedVolumes,
   databasesOutsideClaims,
