@@ -156,6 +156,7 @@ try {
   runProgram('restic.mjs', { words: ['--namespaces'] });
   runProgram('move.mjs');
   runProgram('move-release.mjs');
+  runProgram('expand.mjs');
   runProgram('move-application.mjs');
   runProgram('move-memory.mjs');
   runProgram('memory.mjs');

@@ -9,12 +9,19 @@ import { writeIfChanged } from './write-if-changed.mjs';
 const out = join(dirname(fileURLToPath(import.meta.url)), '../src/core/api/generated');
 const model = JSON.parse(readFileSync(join(out, 'type-model.json'), 'utf8'));
 
+const { allFacts, laterFields } = await readFacts();
 const types = new Map();
-for (const group of await readFacts()) {
+for (const group of allFacts) {
   for (const [name, facts] of Object.entries(group.types)) {
     if (types.has(name)) throw new Error(`two groups have facts of ${name}`);
     types.set(name, facts);
   }
+}
+for (const [path, { number, facts }] of Object.entries(laterFields)) {
+  const [name, field] = path.split('.');
+  const { numbers = '', fields: own, ...rest } = types.get(name) ?? {};
+  const all = { ...own, ...(facts && { [field]: facts }) };
+  types.set(name, { ...rest, numbers: `${numbers} ${field}=${number}`.trim(), fields: all });
 }
 for (const name of Object.keys(model)) {
   if (!types.has(name)) throw new Error(`no group has facts of ${name}: its numbers, at least`);
@@ -91,6 +98,7 @@ const tables = {
     withoutDefault: where(({ noDefault }) => noDefault),
   },
   'field-numbers': eachType('numbers'),
+  'later-fields': Object.entries(laterFields).map(([path, { since }]) => [path, since]),
 };
 
 for (const [name, table] of Object.entries(tables)) {

@@ -16,8 +16,10 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const models = join(root, 'node_modules/@kubernetes/client-node/dist/gen/models');
 const out = join(root, 'src/core/api/generated');
 
+const { allFacts, laterFields } = await readFacts();
+
 /** Kinds we serve or answer; every type they reach is generated too. */
-const rootModels = (await readFacts()).flatMap((group) => group.models);
+const rootModels = allFacts.flatMap((group) => group.models);
 
 /** What the model has as scalars or as anything, and OpenAPI as types. */
 const namedTypes = [
@@ -97,6 +99,15 @@ while (pending.length > 0) {
   docs[model] = { ...readKindTexts(declaration), ...readTypeTexts(model) };
   const listTexts = readTypeTexts(`${model}List`);
   if (listTexts) furtherDocs[`${typeName(model)}List`] = listTexts;
+}
+
+for (const [path, { type, text }] of Object.entries(laterFields)) {
+  const [owner, field] = path.split('.');
+  const model = `V1${owner}`;
+  if (types[model]?.[field]) throw new Error(`the client package has ${path} now: move its facts`);
+  const named = type.replace(/!$/, '').replace(/[A-Z]\w*$/, 'V1$&');
+  (types[model] ??= {})[field] = { type: named, required: type.endsWith('!') };
+  (docs[model] ??= {})[field] = text;
 }
 
 const owners = new Map();

@@ -6,7 +6,7 @@ import { build } from 'esbuild';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 
-/** All groups, in the form of src/core/api/group-facts.ts. */
+/** All groups and the later fields, in the form of src/core/api/group-facts.ts. */
 export async function readFacts() {
   const { outputFiles } = await build({
     absWorkingDir: root,
@@ -19,6 +19,5 @@ export async function readFacts() {
     logLevel: 'warning',
   });
   const source = Buffer.from(outputFiles[0].contents).toString('base64');
-  const { allFacts } = await import(`data:text/javascript;base64,${source}`);
-  return allFacts;
+  return await import(`data:text/javascript;base64,${source}`);
 }

@@ -19,8 +19,9 @@ export const NOTES: Readonly<Record<string, string>> = {
   reassign: see('Upgrading safely', 'lint.md#upgrading-safely'),
   up:
     'The feature gates are `MaxUnavailableStatefulSet`, `ContainerStopSignals`, ' +
-    '`StatefulSetRecreateStrategy` (1.37), `StatefulSetSemanticRevisionComparison` and ' +
-    '`StaleControllerConsistencyStatefulSet`. Without a policy, the audit log has all requests ' +
+    '`StatefulSetSemanticRevisionComparison` and `StaleControllerConsistencyStatefulSet`, and from ' +
+    '1.37 on `StatefulSetRecreateStrategy`, `AtomicWriteVolumeUserFields`, `EmptyDirVolumeMode`, ' +
+    '`GRPCContainerProbeTLS` and `H2CContainerProbe`. In 1.38, all are on by default. Without a policy, the audit log has all requests ' +
     `without their bodies. ${see('Managing local clusters', 'local-clusters.md')}`,
   down: see('Stopping a cluster', 'local-clusters.md#stopping-a-cluster'),
   save: see('Checkpoints', 'checkpoints.md'),

@@ -17,6 +17,7 @@ import { dashboardBackupsScenario } from './dashboard-backups.ts';
 import { databaseRecoveryScenarios } from './database-recoveries.ts';
 import { dividedEtcdScenario } from './divided-etcd.ts';
 import { everydayScenarios } from './everyday-commands.ts';
+import { expansionScenarios } from './expansions.ts';
 import { fencingScenario } from './fencing.ts';
 import { handWrittenScenarios } from './hand-written-volumes.ts';
 import { hookScenarios } from './hooks.ts';
@@ -89,6 +90,7 @@ const written: readonly Scenario[] = [
   mongodbScenario,
   fencingScenario,
   ...chartUpgradeScenarios,
+  ...expansionScenarios,
   ...databaseRecoveryScenarios,
   ...refreshScenarios,
   ...refreshDirectionScenarios,

@@ -42,11 +42,16 @@ const set = (stage: Stage, more = {}) => [
   }),
 ];
 
-const deployment = (stage: Stage) => [
+const deployment = (stage: Stage, more = {}) => [
   workload(stage, 'Deployment', { strategy: { type: 'Recreate' } }, [
     { name: 'data', persistentVolumeClaim: { claimName: 'db' } },
   ]),
-  { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'db' }, spec: CLAIM },
+  {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'db' },
+    spec: { ...CLAIM, ...more },
+  },
 ];
 
 function writeChart({ directory }: Stage, name: string, objects: readonly object[]): void {
@@ -167,6 +172,14 @@ export const chartUpgradeScenarios: readonly Scenario[] = [
     await thereAndBack(stage, versions, ['upgrade-rejected']);
     expect(stage.namespace.stops).toEqual([]);
   }),
+  {
+    ...scenario('lint-other-class', (stage) => {
+      const other = { storageClassName: stage.cluster.localClass };
+      const versions = [deployment(stage, { storageClassName: 'cloud' }), deployment(stage, other)];
+      return thereAndBack(stage, versions, ['upgrade-rejected']);
+    }),
+    images: ['node'],
+  },
   scenario('lint-failed-to-set', (stage) =>
     failedUpgrade(stage, [deployment(stage), set(stage)], 'db'),
   ),

@@ -22,6 +22,7 @@ import type { RestoreOptions } from '../../src/tools/backup/restore/request/rest
 import { planRestore, restore } from '../../src/tools/backup/restore/restore.ts';
 import { verifyBackup } from '../../src/tools/backup/verify/verify.ts';
 import { serversOfPod } from '../../src/tools/catalog/plan/data/servers.ts';
+import { expand } from '../../src/tools/expand/expand.ts';
 import { lintObjects } from '../../src/tools/lint/lint-objects.ts';
 import { move } from '../../src/tools/move/move.ts';
 import type { PodOperations } from '../../src/tools/move/pod-operations.ts';
@@ -31,6 +32,7 @@ import { StopGate } from '../../src/tools/stops/stop-gate.ts';
 import { Command } from '../simulation/backup/command.ts';
 import type { Site } from '../simulation/backup/site.ts';
 import { Stage } from '../simulation/backup/stage.ts';
+import { CLASS } from '../simulation/expand/expanding-set.ts';
 
 export interface Application {
   readonly manifests: readonly KubernetesObject[];
@@ -202,6 +204,15 @@ const COLUMNS = {
   async 'delete-pod'(run) {
     const pods = membersOn(run.sites[0]).slice(0, 1);
     return risksOf(await reviewDeletion(run.command.cluster, pods, { orphans: false }), run);
+  },
+  async expand({ set, sites, command: { cluster, work } }) {
+    const volume = set.spec?.volumeClaimTemplates?.[0]?.metadata?.name;
+    if (volume === undefined) return [];
+    await sites[0].patch(CLASS, { allowVolumeExpansion: true });
+    const request = { kind: set.kind as 'StatefulSet', namespace, name: 'db', size: '1Ti', volume };
+    const options = { ...work, client: cluster.client, clock: systemClock, timeoutMs: 60_000 };
+    const { problems } = await expand(request, { ...options, isDryRun: true, report: () => {} });
+    return problems.map(({ message }) => message);
   },
   snapshot: backingUp(false),
   'without-snapshots': backingUp(true),

@@ -26,6 +26,8 @@ import { resourceTypeFacts } from './resource/type-facts.ts';
 import { schedulingTypeFacts } from './scheduling/type-facts.ts';
 import { storageTypeFacts } from './storage/type-facts.ts';
 
+export { laterFields } from './core/pod/later-facts.ts';
+
 export const allFacts: readonly GroupFacts[] = [
   metaTypeFacts,
   volumeTypeFacts,

@@ -11,15 +11,30 @@ const DEFAULTS = {
     StatefulSetSemanticRevisionComparison: true,
   },
   '1.37': {
+    AtomicWriteVolumeUserFields: false,
     ContainerStopSignals: false,
+    EmptyDirVolumeMode: false,
+    GRPCContainerProbeTLS: false,
+    H2CContainerProbe: false,
     MaxUnavailableStatefulSet: true,
     StaleControllerConsistencyStatefulSet: true,
     StatefulSetRecreateStrategy: false,
     StatefulSetSemanticRevisionComparison: true,
   },
+  '1.38': {
+    AtomicWriteVolumeUserFields: true,
+    ContainerStopSignals: true,
+    EmptyDirVolumeMode: true,
+    GRPCContainerProbeTLS: true,
+    H2CContainerProbe: true,
+    MaxUnavailableStatefulSet: true,
+    StaleControllerConsistencyStatefulSet: true,
+    StatefulSetRecreateStrategy: true,
+    StatefulSetSemanticRevisionComparison: true,
+  },
 } as const satisfies Readonly<Record<EmulatedVersion, Readonly<Record<string, boolean>>>>;
 
-export type FeatureGate = keyof (typeof DEFAULTS)['1.37'];
+export type FeatureGate = keyof (typeof DEFAULTS)['1.38'];
 
 /** Names of the gates that a version has, in order. */
 export function gatesOf(version: EmulatedVersion): readonly string[] {

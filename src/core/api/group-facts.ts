@@ -67,3 +67,14 @@ export interface FieldFacts {
   /** Makes this field granular, although its type is atomic elsewhere. */
   readonly structType?: 'granular';
 }
+
+/** A field that the client package lacks, because a later version of Kubernetes has added it. */
+export interface LaterField {
+  readonly since: string;
+  /** As in the type model, such as `[]string`. A final `!` marks a required field. */
+  readonly type: string;
+  /** Its protobuf number. */
+  readonly number: number | string;
+  readonly text: string;
+  readonly facts?: FieldFacts;
+}

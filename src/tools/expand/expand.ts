@@ -78,6 +78,7 @@ export async function expand(
   const foreseen = foresee(surveyed);
   if (foreseen.outcome === 'changed') await checkTemplate(client, expansion);
   if (options.isDryRun) return resultOf(expansion, foreseen, { claims: dryClaims(expansion) });
+  options.signal?.throwIfAborted();
   await requestSizes(expansion, options);
   const growths = await awaitGrowth(expansion, options);
   const isSettled = !growths.some(isUngranted) && expansion.template !== undefined;
@@ -165,6 +166,7 @@ async function tryTemplate(
       : returnSizeField(api, set));
   } else if (result.outcome === 'changed') {
     await checkTemplate(client, surveyed.expansion);
+    options.signal?.throwIfAborted();
     report(`Recreating StatefulSet ${nameOf(set)} around its running pods.`);
     const record = await storeAndDelete(surveyed.expansion, earlier, options);
     requireSize(await finishRecreation(record, options), record);

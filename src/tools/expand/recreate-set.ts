@@ -1,7 +1,7 @@
 // Deletes a StatefulSet without its pods and PVCs, and creates it again with a larger claim
 // template. From before the deletion until all is restored, a ConfigMap holds the set, so that the
 // next command can finish after a kill at any moment.
-import type { ConfigMap } from '../../core/api/generated/types.ts';
+import type { ConfigMap, PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { jsonEqual } from '../../core/api/meta/json-equal.ts';
 import {
   isObserved,
@@ -20,6 +20,7 @@ import {
 } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { FIRST_UID_ANNOTATION, firstUidMark } from '../../core/api/ordinal/first-uid.ts';
+import { claimNames, runningOrdinalsOf } from '../../core/api/ordinal/members.ts';
 import { configMaps } from '../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { quotedCommand } from '../../core/base/pure/command.ts';
@@ -94,18 +95,36 @@ export async function removeRecord(client: Client, { stored }: StoredRecord): Pr
 }
 
 /**
+ * Whether the controller is still making the set the owner of its PVCs. A PVC that got that owner
+ * after the garbage collector has orphaned the others would be deleted.
+ */
+function awaitsOwners(set: AnySet, claims: readonly PersistentVolumeClaim[]): boolean {
+  if (!deletesClaims(set)) return false;
+  const names = new Set(runningOrdinalsOf(set).flatMap((ordinal) => claimNames(set, ordinal)));
+  return claims.some(
+    (claim) => names.has(nameOf(claim)) && !claim.metadata.ownerReferences?.length,
+  );
+}
+
+const deletesClaims = ({ spec }: AnySet) =>
+  spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
+
+/**
  * Stores the set, and deletes the very version that was stored. Throws a Conflict if the set has
  * changed since it was read.
  */
 export async function storeAndDelete(
   { template, size }: Expansion,
   earlier: StoredRecord | undefined,
-  { client }: ExpandOptions,
+  { client, clock }: ExpandOptions,
 ): Promise<StoredRecord> {
   const { set, name: volume } = template!;
-  const owned = (await listClaims(client, namespaceOf(set))).filter((claim) =>
-    isClaimOwnedBy(claim, set),
+  const { last: claims } = await poll(
+    () => listClaims(client, namespaceOf(set)),
+    (seen) => !awaitsOwners(set, seen),
+    { clock, timeoutMs: CONTROLLER_MS_MAX },
   );
+  const owned = claims.filter((claim) => isClaimOwnedBy(claim, set));
   const record = await store(client, { set, volume, size, claims: recordedClaims(owned) }, earlier);
   const { uid, resourceVersion } = set.metadata;
   const deletion = { propagationPolicy: 'Orphan', preconditions: { uid, resourceVersion } };
@@ -137,8 +156,7 @@ export async function finishRecreation(
     await returnFields(api, set, record.set.metadata.managedFields);
   }
   // The policy may have been changed since, and an owner would then delete what is to be retained.
-  const deletesClaims = set.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
-  if (deletesClaims && !isTerminating(set)) {
+  if (deletesClaims(set) && !isTerminating(set)) {
     const namespace = namespaceOf(set);
     const claims = record.claims.map((claim) => ({ metadata: { ...claim, namespace } }));
     const warning = await transferClaimOwnership(claims, set, client);

@@ -1,4 +1,5 @@
 // Reads only what explanations need. It works on any cluster with read-only permissions.
+import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../../core/api/emulated-version.ts';
 import type { Node, Pod } from '../../core/api/generated/types.ts';
 import {
   isJsonObject,
@@ -172,10 +173,17 @@ async function readNodes(
   });
 }
 
-/** The newest Kubernetes minor version that changed the controller's decisions. */
-const NEWEST_MINOR = 37;
-
 export type ServerFacts = Pick<ClusterFacts, 'options' | 'isOrdinal'>;
+
+/**
+ * The options of the newest version that we know and that is not later than `minor`. A server
+ * without the gate of `Recreate` rejects that strategy, so a set that has it is recreated.
+ */
+export function plannerOptionsFor(minor = 0): ClusterFacts['options'] {
+  const isReached = (version: string) => Number(version.split('.')[1]) <= minor;
+  const emulatedVersion = EMULATED_VERSIONS.findLast(isReached) ?? DEFAULT_VERSION;
+  return { ...plannerOptions({ featureGates: new Map(), emulatedVersion }), recreate: true };
+}
 
 /** Derives the controller's options from the server version, and detects an Ordinal cluster. */
 export async function readServerFacts(client: Client, unread: string[] = []): Promise<ServerFacts> {
@@ -185,10 +193,9 @@ export async function readServerFacts(client: Client, unread: string[] = []): Pr
   // Some providers write `36+`.
   const text = isJsonObject(version) ? version['minor'] : undefined;
   const minor = typeof text === 'string' ? Number.parseInt(text, 10) : 0;
-  const emulatedVersion = minor >= NEWEST_MINOR ? '1.37' : '1.36';
   const name = isJsonObject(version) ? version['gitVersion'] : undefined;
   return {
-    options: plannerOptions({ featureGates: new Map(), emulatedVersion }),
+    options: plannerOptionsFor(minor),
     isOrdinal: typeof name === 'string' && name.endsWith('+ordinal'),
   };
 }

@@ -3,7 +3,7 @@ import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listScalable } from '../owners/list-scalable.ts';
-import { formerNameOf, otherClassWithStops, wantedClassOf } from '../owners/plan/other-class.ts';
+import { otherClassCommands, otherClassText, wantedClassOf } from '../owners/plan/other-class.ts';
 import { applyCommand } from './plan/command.ts';
 import { withUpgradeNote } from './plan/helm-remedies.ts';
 import type { Step } from './plan/reason.ts';
@@ -17,9 +17,9 @@ export async function stepsToOtherClass(
   const storageClass = wantedClassOf(changes.filter(({ field }) => field.startsWith('spec.')));
   if (storageClass === undefined) return [];
   const workloads = await listScalable(client, namespaceOf(claim));
-  const how = `Keep the old class, or stop all pods that use the PVC, and copy its data to a new one. Continue only while each command succeeds. PVC ${formerNameOf(claim)} keeps the old volume until you delete it:`;
+  const how = otherClassText(claim);
   return [
-    { how, commands: otherClassWithStops([claim], { storageClass, workloads }) },
+    { how, commands: otherClassCommands([claim], { storageClass, workloads }) },
     withUpgradeNote({ how: 'Apply the manifest:', commands: [applyCommand(claim)] }),
   ];
 }

@@ -1,13 +1,10 @@
 // Prepares a move by creating the set's dependencies and an empty set in the target cluster. Each
 // step is idempotent, and the record that marks the move as begun is written last.
-import { resourcePath } from '../../core/api/resource-definition.ts';
-import { unknownFieldsOf } from '../../core/client/unknown-fields.ts';
-import { statefulSets } from '../../core/api/resources.ts';
-import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import { isSet, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
 import {
   annotationOf,
   isOutdatedPlaceholder,
@@ -20,6 +17,8 @@ import {
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
+import { resourcePath } from '../../core/api/resource-definition.ts';
+import { statefulSets } from '../../core/api/resources.ts';
 import {
   obtainConsent,
   refuseUnconfirmable,
@@ -29,6 +28,7 @@ import {
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Concern } from '../../core/base/pure/concern.ts';
 import { type Warn } from '../../core/base/pure/warning.ts';
+import { unknownFieldsOf } from '../../core/client/unknown-fields.ts';
 import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
 import { checkRecords } from './bring-records.ts';
 import { copyRequestOf } from './copy-order.ts';

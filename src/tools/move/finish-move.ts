@@ -1,10 +1,10 @@
 // Ends a move once all members are in one cluster. That cluster's set gets its original spec back.
 // The other set remains without members, and its PVCs are kept. Each step is idempotent, and the
 // record is removed last.
-import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
 import { nameOf, namespacedName, namespaceOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import { originMark } from '../../core/api/ordinal/data-origin.ts';
+import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
 import {
   annotationOf,
   claimNamesOf,

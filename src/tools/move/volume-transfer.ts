@@ -1,9 +1,9 @@
 // Manages the volume copies of the members in transit, and tracks their progress.
-import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespacedName, uidOf } from '../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
+import { firstUidOf } from '../../core/api/ordinal/first-uid.ts';
 import {
   otherSide,
   type MoveSide,

@@ -17,6 +17,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { badRequest, statusError, type StatusError } from '../../../core/api/meta/status-error.ts';
+import type { TypeModel } from '../../../core/api/meta/type-model.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { ApiRequest } from '../api-request.ts';
 import { isQueryParameterTrue } from '../request-info.ts';
@@ -41,6 +42,7 @@ export interface ApplyPatch {
 export async function readApplyPatch(
   request: ApiRequest,
   resource: ResourceDefinition,
+  model?: TypeModel,
 ): Promise<ApplyPatch> {
   const { dryRun, fieldValidation } = parseWriteOptions(request.query, 'ApplyOptions');
   const manager = request.query.get('fieldManager') ?? '';
@@ -56,7 +58,7 @@ export async function readApplyPatch(
       checkConfiguration(config, { management, resource });
       const outcome = applied(management, { config, live, manager, force });
       checkStrictly();
-      return decoded(outcome, { config, resource });
+      return decoded(outcome, { config, resource, model });
     },
   };
 }
@@ -104,11 +106,23 @@ function checkConfiguration(
 
 function decoded(
   { object: json, managedFields }: ApplyOutcome,
-  { config, resource }: { config: JsonObject; resource: ResourceDefinition },
+  {
+    config,
+    resource,
+    model,
+  }: { config: JsonObject; resource: ResourceDefinition; model: TypeModel | undefined },
 ): KubernetesObject {
   try {
-    const own = { header: headerOf(config), text: undefined, style: 'converter' } as const;
-    const { object } = decodeResourceObject(json, resource, own);
+    const own = { header: headerOf(config), text: undefined, style: 'converter', model } as const;
+    const { object, problems } = decodeResourceObject(json, resource, own);
+    // The schema has the fields of all versions, so a later field is found only here.
+    const isToCheck = problems.length > 0 && !resource.custom;
+    const [later] = isToCheck ? decodeResourceObject(config, resource, own).problems : [];
+    if (later !== undefined) {
+      const what = `failed to create typed patch object (${objectText(config)})`;
+      const path = later.replace(/^unknown field "(.*)"$/, '.$1');
+      throw statusError('', `${what}: ${path}: field not declared in schema`);
+    }
     setManagedFields(object, managedFields);
     return object;
   } catch (error) {

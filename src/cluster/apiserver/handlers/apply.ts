@@ -2,6 +2,7 @@
 // API-652).
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { conflict, isAlreadyExists, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { typesAt } from '../../../core/api/meta/type-model.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { objectKey } from '../registry/object-keys.ts';
 import { readApplyPatch, type ApplyPatch } from './apply-patch.ts';
@@ -26,7 +27,11 @@ export async function applyWithStrategy(
   strategy: UpdateStrategy,
 ): Promise<ObjectResponse> {
   const { resource, request, info } = target;
-  const patch = await readApplyPatch(request, resource);
+  const patch = await readApplyPatch(
+    request,
+    resource,
+    typesAt(context.ruleSettings.emulatedVersion),
+  );
   const key = objectKey(resource, targetOf(target));
   for (let tries = 1; ; tries++) {
     const isThere = context.store.getLatest(key) !== undefined;

@@ -12,6 +12,7 @@ import {
 import { FIELD_WARNINGS_MAX, membersIfDuplicate } from '../../../core/api/meta/parse-json.ts';
 import { jsonKind } from '../../../core/api/meta/patch/patch-error.ts';
 import { badRequest, type StatusError } from '../../../core/api/meta/status-error.ts';
+import type { TypeModel } from '../../../core/api/meta/type-model.ts';
 import {
   groupVersion,
   isCustom,
@@ -58,6 +59,7 @@ export async function decodeBody(
   request: ApiRequest,
   resource: ResourceDefinition,
   fieldValidation: FieldValidation,
+  model?: TypeModel,
 ): Promise<DecodedBody> {
   if (isCustom(resource) && request.contentType === PROTOBUF) throw customProtobufError();
   const parsed = await parseOrExplain(request, resource);
@@ -70,7 +72,7 @@ export async function decodeBody(
   const header = typeMetaOf(value, resource);
   if (isCustom(resource)) requireOwnHeader(value, request, resource);
   try {
-    return decodeAs(parsed, { resource, header, fieldValidation });
+    return decodeAs(parsed, { resource, header, fieldValidation, model });
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw cannotHandle(header, resource, error.message);
@@ -138,15 +140,16 @@ interface DecodeAs {
   readonly resource: ResourceDefinition;
   readonly header: KindName;
   readonly fieldValidation: FieldValidation;
+  readonly model: TypeModel | undefined;
 }
 
 function decodeAs(
   { value, text, duplicates }: ParsedBody,
-  { resource, header, fieldValidation }: DecodeAs,
+  { resource, header, fieldValidation, model }: DecodeAs,
 ): DecodedBody {
   const wantsText = fieldValidation !== 'Ignore';
   const own = { text: wantsText ? text : undefined, style: 'json' } as const;
-  const decoded = decodeResourceObject(value, resource, { header, ...own });
+  const decoded = decodeResourceObject(value, resource, { header, model, ...own });
   const { object } = decoded;
   keepEmptyManagedFields(object, value);
   if (fieldValidation === 'Ignore') return { object, warnings: [], value };
@@ -162,14 +165,22 @@ export interface DecodedResourceObject {
   readonly problems: readonly string[];
 }
 
+interface ResourceDecoding {
+  readonly header: KindName;
+  readonly text: string | undefined;
+  readonly style: DecodeStyle;
+  /** The types of the emulated version. */
+  readonly model: TypeModel | undefined;
+}
+
 /** Decodes a JSON value into an object of the resource. Throws DecodeError. */
 export function decodeResourceObject(
   value: Json,
   resource: ResourceDefinition,
-  { header, text, style }: { header: KindName; text: string | undefined; style: DecodeStyle },
+  { header, text, style, model }: ResourceDecoding,
 ): DecodedResourceObject {
   if (isCustom(resource)) return decodeCustomBody(value, resource, text);
-  const decoded = decodeObject(value, { type: modelOf(header, resource), style, text });
+  const decoded = decodeObject(value, { type: modelOf(header, resource), style, text, model });
   if (!isOwn(header, resource)) throw new DecodeError(unknownConversion(header, resource));
   const object = decoded.object as unknown as KubernetesObject;
   object.apiVersion = groupVersion(resource);

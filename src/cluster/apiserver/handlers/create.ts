@@ -1,4 +1,5 @@
 // POST to a collection (API-301 … API-307).
+import { typesAt } from '../../../core/api/meta/type-model.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
 import { decodeBody, ensureNamespaceMatchesPath } from './body.ts';
@@ -19,7 +20,8 @@ export async function handleCreate(
   const isCollection = isUnnamed && (!resource.namespaced || info.namespace !== '');
   if (!isCollection) throw methodNotAllowed();
   const { dryRun, fieldValidation } = parseWriteOptions(request.query, 'CreateOptions');
-  const body = await decodeBody(request, resource, fieldValidation);
+  const model = typesAt(context.ruleSettings.emulatedVersion);
+  const body = await decodeBody(request, resource, fieldValidation, model);
   const { object } = body;
   const create = async () => {
     ensureNamespaceMatchesPath(object, target);

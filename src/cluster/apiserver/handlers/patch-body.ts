@@ -18,7 +18,7 @@ import {
   statusError,
   type StatusError,
 } from '../../../core/api/meta/status-error.ts';
-import { builtinTypes } from '../../../core/api/meta/type-model.ts';
+import { builtinTypes, type TypeModel } from '../../../core/api/meta/type-model.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { assertDefined } from '../../../core/base/pure/assert.ts';
 import type { ApiRequest } from '../api-request.ts';
@@ -134,6 +134,7 @@ export function readPatch(
   request: ApiRequest,
   resource: ResourceDefinition,
   fieldValidation: FieldValidation,
+  model?: TypeModel,
 ): Patch {
   const type = assertDefined(patchTypes.get(request.contentType), 'the type of the patch');
   const parsed = parsePatch(request, type);
@@ -142,7 +143,7 @@ export function readPatch(
     apply(current) {
       const json = type.apply(current as unknown as Json, parsed.value, resource);
       try {
-        return decodePatched(json, { resource, type, fieldValidation, duplicates });
+        return decodePatched(json, { resource, type, fieldValidation, duplicates, model });
       } catch (error) {
         if (error instanceof DecodeError)
           throw invalidPatch(json, { resource, type }, error.message);
@@ -157,13 +158,14 @@ interface PatchedAs {
   readonly type: PatchType;
   readonly fieldValidation: FieldValidation;
   readonly duplicates: readonly string[];
+  readonly model: TypeModel | undefined;
 }
 
 function decodePatched(
   json: Json,
-  { resource, type, fieldValidation, duplicates }: PatchedAs,
+  { resource, type, fieldValidation, duplicates, model }: PatchedAs,
 ): DecodedObject {
-  const decoded = decodeResult(json, resource, type.style);
+  const decoded = decodeResult(json, resource, { style: type.style, model });
   const { object } = decoded;
   keepEmptyManagedFields(object, json);
   if (fieldValidation === 'Ignore') return { object, warnings: [] };
@@ -186,16 +188,16 @@ function parsePatch(request: ApiRequest, { syntaxPrefix }: PatchType): ParsedBod
 function decodeResult(
   json: Json,
   resource: ResourceDefinition,
-  style: DecodeStyle,
+  { style, model }: { style: DecodeStyle; model: TypeModel | undefined },
 ): DecodedResourceObject {
   const own = { apiVersion: groupVersion(resource), kind: resource.kind };
   // Upstream's converter uses the Go type, and ignores the kind in the patch.
   if (style === 'converter')
-    return decodeResourceObject(json, resource, { header: own, text: undefined, style });
+    return decodeResourceObject(json, resource, { header: own, text: undefined, style, model });
   if (resource.custom) {
     requireHeader(json);
     const header = typeMetaOf(json, resource);
-    return decodeResourceObject(json, resource, { header, text: undefined, style });
+    return decodeResourceObject(json, resource, { header, text: undefined, style, model });
   }
   if (!isJsonObject(json)) throw new DecodeError(notAnObjectMessage(json));
   const fault = typeMetaError(json);
@@ -206,6 +208,7 @@ function decodeResult(
     header,
     text: undefined,
     style,
+    model,
   });
   return { object, problems: problems.toSorted() };
 }

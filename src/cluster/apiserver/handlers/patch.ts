@@ -1,5 +1,6 @@
 // PATCH of an object or its status (API-601 … API-607).
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { typesAt } from '../../../core/api/meta/type-model.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { requireObject } from '../registry/object-store.ts';
 import { methodNotAllowed } from '../request-info.ts';
@@ -32,7 +33,8 @@ export async function patchWithStrategy(
   if (request.contentType === APPLY_TYPE) return applyWithStrategy(context, target, strategy);
   const { dryRun, fieldValidation } = parseWriteOptions(request.query, 'PatchOptions');
   requireObject(context.store, targetOf(target));
-  const patch = readPatch(request, resource, fieldValidation);
+  const model = typesAt(context.ruleSettings.emulatedVersion);
+  const patch = readPatch(request, resource, fieldValidation, model);
   let patchWarnings: readonly string[] = [];
   const want = (current: KubernetesObject): KubernetesObject => {
     const { object, warnings } = patch.apply(current);

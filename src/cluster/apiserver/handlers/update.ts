@@ -1,5 +1,6 @@
 // PUT of an object or its status (API-301, API-304 … API-307).
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
+import { typesAt } from '../../../core/api/meta/type-model.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
 import {
@@ -34,7 +35,8 @@ export async function putWithStrategy(
   const { resource, info, request } = target;
   if (info.name === '') throw methodNotAllowed();
   const { dryRun, fieldValidation } = parseWriteOptions(request.query, 'UpdateOptions');
-  const body = await decodeBody(request, resource, fieldValidation);
+  const model = typesAt(context.ruleSettings.emulatedVersion);
+  const body = await decodeBody(request, resource, fieldValidation, model);
   const put = () => putDecoded(context, target, { body, dryRun, strategy });
   return withWarningsOnError(
     () => body.warnings,

@@ -1,8 +1,9 @@
 // The OpenAPI names of types, such as `io.k8s.api.core.v1.PodSpec`. The type model has only
 // unqualified names, so each type is assigned to the first group that refers to it, starting with
 // the core group.
+import { DEFAULT_VERSION } from '../../../core/api/emulated-version.ts';
 import { GO_TYPE_RENAMES } from '../../../core/api/meta/go-names.ts';
-import { builtinTypes, type ObjectType, type TypeRef } from '../../../core/api/meta/type-model.ts';
+import { typesAt, type ObjectType, type TypeRef } from '../../../core/api/meta/type-model.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
 
@@ -31,12 +32,12 @@ function namedType(type: TypeRef): string | undefined {
   return type.form === 'object' ? type.name : undefined;
 }
 
-/** The type `root`, followed by all types that can be nested in it. */
+/** The type `root`, followed by all types that can be nested in it, in the default version. */
 export function reachableTypes(root: string): ObjectType[] {
   const found = new Map<string, ObjectType>();
   const pending = [root];
   for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
-    const type = found.has(name) ? undefined : builtinTypes.type(name);
+    const type = found.has(name) ? undefined : typesAt(DEFAULT_VERSION).type(name);
     if (!type) continue;
     found.set(name, type);
     for (const { type: fieldType } of type.fields.values()) {

@@ -1,5 +1,6 @@
 // One call of grpc.health.v1.Health/Check.
 import { connect } from 'node:net';
+import { tls } from '../../../core/base/late-builtins.ts';
 import { protoIntegerField, protoMessageCodec, protoStringField } from '../grpc/message-codec.ts';
 import { callUnary, GRPC, GrpcError } from '../grpc/unary-call.ts';
 import { sourceAddressOption, type HttpRequestOptions } from './http-request.ts';
@@ -15,17 +16,20 @@ const STATUS_NAMES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
 
 /** Checks the health of `service` at `host`:`port`. Never throws. */
 export async function grpcHealth(
-  { host, port, service }: { host: string; port: number; service: string },
+  { host, port, service, isTls }: { host: string; port: number; service: string; isTls: boolean },
   { clock, timeoutMs, localAddress }: HttpRequestOptions,
 ): Promise<ProbeOutcome> {
   const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const place = { host, port, ...sourceAddressOption(localAddress) };
+  // As upstream, the probe verifies no certificate.
+  const secure = { rejectUnauthorized: false, ALPNProtocols: ['h2'] };
   try {
     const { status = 0 } = await callUnary(
       CHECK,
       { service },
       {
         address,
-        connection: connect({ host, port, ...sourceAddressOption(localAddress) }),
+        connection: isTls ? tls().connect({ ...place, ...secure }) : connect(place),
         clock,
         timeoutMs,
       },

@@ -1,13 +1,18 @@
 // HTTP GET as probes and lifecycle hooks do it: no certificate checks, redirects only within a
 // host.
 import type { IncomingMessage } from 'node:http';
+import { connect } from 'node:net';
+import type { Readable } from 'node:stream';
 import type { HTTPGetAction, HTTPHeader } from '../../../core/api/generated/types.ts';
 import type { Clock } from '../../../core/base/clock.ts';
+import { http2 } from '../../../core/base/late-builtins.ts';
 
 export interface HttpTarget {
   readonly url: string;
   /** A repeated header has an array. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
+  /** HTTP/2 without TLS. */
+  readonly isHttp2?: boolean;
 }
 
 export interface HttpReply {
@@ -51,10 +56,13 @@ export function httpTarget(
   const authority = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
   const path = action.path ?? '/';
   const url = `${scheme}://${authority}${path.startsWith('/') ? path : `/${path}`}`;
-  return { url, headers: headersOf(action.httpHeaders, agent) };
+  const headers = headersOf(action.httpHeaders, agent);
+  return { url, headers, ...(action.protocol === 'HTTP2' && { isHttp2: true }) };
 }
 
-async function readBody(message: IncomingMessage): Promise<string> {
+type Message = Readable & Pick<IncomingMessage, 'statusCode' | 'headers'>;
+
+async function readBody(message: Message): Promise<string> {
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of message as AsyncIterable<Buffer>) {
@@ -73,8 +81,9 @@ export function sourceAddressOption(localAddress: string | undefined): { localAd
 async function open(
   target: HttpTarget & Pick<HttpRequestOptions, 'localAddress'>,
   signal: AbortSignal,
-): Promise<IncomingMessage> {
+): Promise<Message> {
   const secure = target.url.startsWith('https:');
+  if (target.isHttp2 && !secure) return await openHttp2(target, signal);
   const { request } = secure ? await import('node:https') : await import('node:http');
   const { headers, localAddress } = target;
   const shared = { headers, signal, ...sourceAddressOption(localAddress) };
@@ -86,7 +95,29 @@ async function open(
   });
 }
 
-function redirectOf(message: IncomingMessage, url: string): URL | undefined {
+function openHttp2(
+  { url, headers, localAddress }: HttpTarget & Pick<HttpRequestOptions, 'localAddress'>,
+  signal: AbortSignal,
+): Promise<Message> {
+  const { origin, hostname, port, pathname, search } = new URL(url);
+  const place = { host: hostname.replaceAll(/[[\]]/g, ''), port: Number(port || 80) };
+  const createConnection = () => connect({ ...place, ...sourceAddressOption(localAddress) });
+  const { connection: _forbidden, host, ...rest } = headers as Record<string, string>;
+  const all = { ...rest, ':path': pathname + search, ...(host && { ':authority': host }) };
+  return new Promise((resolve, reject) => {
+    const session = http2().connect(origin, { createConnection }).on('error', reject);
+    const stream = session.request(all, { signal }).on('error', reject);
+    stream.on('close', () => {
+      session.destroy();
+      reject(new Error('the stream was closed without an answer'));
+    });
+    stream.on('response', (reply) =>
+      resolve(Object.assign(stream, { statusCode: reply[':status'], headers: reply })),
+    );
+  });
+}
+
+function redirectOf(message: Message, url: string): URL | undefined {
   const code = message.statusCode ?? 0;
   const { location } = message.headers;
   const redirects = [301, 302, 303, 307, 308].includes(code) && location !== undefined;

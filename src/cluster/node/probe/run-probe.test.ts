@@ -1,10 +1,15 @@
 // Probes against real sockets.
 import { createServer as createHttpServer } from 'node:http';
-import { createSecureServer, createServer as createHttp2Server } from 'node:http2';
+import {
+  createSecureServer,
+  createServer as createHttp2Server,
+  type Http2Server,
+} from 'node:http2';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Probe } from '../../../core/api/generated/types.ts';
 import { systemClock } from '../../../core/base/clock.ts';
+import { issueServer, makeAuthority } from '../../../core/pki/certificate-authority.ts';
 import type { ExecResult } from '../runtime/runtime.ts';
 import { portNumber, runProbe } from './run-probe.ts';
 
@@ -134,14 +139,21 @@ describe('tcpSocket', () => {
 });
 
 describe('grpc', () => {
-  const health = (status: number) => {
-    const server = createHttp2Server();
+  const health = (status: number, server: Http2Server = createHttp2Server()) => {
     server.on('stream', (stream) => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' });
       stream.end(Buffer.from([0, 0, 0, 0, 2, 8, status]));
     });
     return server as unknown as Server;
   };
+
+  test('the mode TLS reaches a server whose certificate nobody trusts', async () => {
+    const issued = issueServer(makeAuthority(0, 'test'), { names: ['other'], nowMs: 0 });
+    const secure = createSecureServer({ cert: issued.certificate, key: issued.key });
+    const port = await listen(health(1, secure));
+    expect(await run({ grpc: { port, mode: 'TLS' } })).toMatchObject({ success: true });
+    expect(await run({ grpc: { port } })).toMatchObject({ success: false });
+  });
 
   test('the probe succeeds for the status SERVING, and fails for NOT_SERVING', async () => {
     const good = await listen(health(1));
@@ -151,6 +163,21 @@ describe('grpc', () => {
       success: false,
       output: 'service unhealthy (responded with "NOT_SERVING")',
     });
+  });
+});
+
+test('a probe with the protocol HTTP2 reaches a server that speaks nothing else', async () => {
+  const server = createHttp2Server((request, reply) => {
+    reply.writeHead(request.url === '/up?a=1' && request.headers['x-a'] === 'b' ? 200 : 503).end();
+  });
+  const port = await listen(server as unknown as Server);
+  const httpGet = { port, path: '/up?a=1', httpHeaders: [{ name: 'X-A', value: 'b' }] };
+  expect(await run({ httpGet })).toMatchObject({ success: false });
+  expect(await run({ httpGet: { ...httpGet, protocol: 'HTTP2' } })).toMatchObject({
+    success: true,
+  });
+  expect(await run({ httpGet: { port, protocol: 'HTTP2' } })).toMatchObject({
+    output: 'HTTP probe failed with statuscode: 503',
   });
 });
 

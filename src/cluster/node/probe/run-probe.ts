@@ -124,10 +124,11 @@ export async function runProbe(
     return tcpProbe(tools, { host: probe.tcpSocket.host ?? podIP, port, timeoutMs });
   }
   if (probe.grpc !== undefined) {
-    const { port, service = '' } = probe.grpc;
+    const { port, service = '', mode } = probe.grpc;
     const { clock, agentAddress } = tools;
     const localAddress = agentAddress?.();
-    return grpcHealth({ host: podIP, port, service }, { clock, timeoutMs, localAddress });
+    const server = { host: podIP, port, service, isTls: mode === 'TLS' };
+    return grpcHealth(server, { clock, timeoutMs, localAddress });
   }
   throw new Error('missing probe handler');
 }

@@ -42,9 +42,9 @@ function selectKeys({ kind, values, items, optional, mode }: KeyedSource): Files
     for (const [key, content] of values) files.set(key, { content, mode });
     return files;
   }
-  for (const { key, path, mode: own } of items) {
+  for (const { key, path, mode: own, user } of items) {
     const content = values.get(key);
-    if (content !== undefined) files.set(path, { content, mode: own ?? mode });
+    if (content !== undefined) files.set(path, { content, mode: own ?? mode, owner: user });
     else if (!optional) {
       const what = kind === 'secret' ? 'secret' : 'config';
       throw new VolumeError(`${kind} references non-existent ${what} key: ${key}`);
@@ -110,7 +110,7 @@ export function downwardFiles(
   mode: number,
 ): Files {
   const files: Files = new Map();
-  for (const { path, fieldRef, resourceFieldRef, mode: own } of items) {
+  for (const { path, fieldRef, resourceFieldRef, mode: own, user } of items) {
     const value =
       fieldRef === undefined
         ? resourceFieldRef &&
@@ -121,7 +121,7 @@ export function downwardFiles(
           )
         : fieldValue(pod, fieldRef.fieldPath, facts);
     if (value === undefined) throw new VolumeError(`unsupported field for file ${path}`);
-    files.set(path, { content: Buffer.from(value), mode: own ?? mode });
+    files.set(path, { content: Buffer.from(value), mode: own ?? mode, owner: user });
   }
   return files;
 }
@@ -130,8 +130,12 @@ export function downwardFiles(
  * Returns the mode and owner of a token file. If all containers run as the same user, only that
  * user can read the token. Access for `fsGroup` is granted separately, for the whole volume.
  */
-function tokenAccess(pod: Pod, mode: number): Pick<VolumeFile, 'mode' | 'owner'> {
-  const owner = commonRunAsUser(pod);
+function tokenAccess(
+  pod: Pod,
+  mode: number,
+  user: number | undefined,
+): Pick<VolumeFile, 'mode' | 'owner'> {
+  const owner = user ?? commonRunAsUser(pod);
   const isPrivate = owner !== undefined || pod.spec?.securityContext?.fsGroup !== undefined;
   return { mode: isPrivate ? TOKEN_MODE : mode, owner };
 }
@@ -140,7 +144,7 @@ function tokenAccess(pod: Pod, mode: number): Pick<VolumeFile, 'mode' | 'owner'>
 export async function projectedFiles(
   context: ProjectionContext,
   source: VolumeProjection,
-  mode: number,
+  { mode, defaultUser }: { mode: number; defaultUser: number | undefined },
 ): Promise<Files> {
   const { configMap, secret, downwardAPI, serviceAccountToken } = source;
   if (configMap !== undefined) {
@@ -154,7 +158,8 @@ export async function projectedFiles(
   if (downwardAPI !== undefined) return downwardFiles(context, downwardAPI.items ?? [], mode);
   if (serviceAccountToken !== undefined) {
     const { token } = await context.tokens.token(context.pod, serviceAccountToken);
-    const file = { content: Buffer.from(token), ...tokenAccess(context.pod, mode) };
+    const user = serviceAccountToken.user ?? defaultUser;
+    const file = { content: Buffer.from(token), ...tokenAccess(context.pod, mode, user) };
     return new Map([[serviceAccountToken.path, file]]);
   }
   throw new VolumeError(`projected source ${Object.keys(source).join(', ')} is not supported`);

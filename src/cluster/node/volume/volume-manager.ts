@@ -172,7 +172,7 @@ async function mountVolume(context: Context, volume: Volume): Promise<MountedVol
     const files = await filesOf(context, volume);
     return files === undefined
       ? await mountDirectory(context, volume)
-      : await mountFiles(context, files);
+      : await mountFiles(context, withDefaultUser(files, volume));
   } catch (error) {
     const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${errorMessage(error)}`;
     throw new VolumeError(message, { cause: error });
@@ -197,9 +197,18 @@ async function filesOf(context: Context, volume: Volume): Promise<VolumeFiles | 
   const mode = projected.defaultMode ?? MODE_DEFAULT;
   const sources = projected.sources ?? [];
   const lists = await Promise.all(
-    sources.map((projection) => projectedFiles(context, projection, mode)),
+    sources.map((projection) =>
+      projectedFiles(context, projection, { mode, defaultUser: projected.defaultUser }),
+    ),
   );
   return new Map(lists.flatMap((files) => [...files]));
+}
+
+function withDefaultUser(files: VolumeFiles, volume: Volume): VolumeFiles {
+  const { configMap, secret, downwardAPI, projected } = volume;
+  const user = (configMap ?? secret ?? downwardAPI ?? projected)?.defaultUser;
+  if (user === undefined) return files;
+  return new Map([...files].map(([path, file]) => [path, { ...file, owner: file.owner ?? user }]));
 }
 
 async function mountFiles(context: Context, files: VolumeFiles): Promise<MountedVolume> {
@@ -260,16 +269,16 @@ async function mountDirectory(context: Context, volume: Volume): Promise<Mounted
 
 async function mountEmptyDir(
   { directory, options, ownership }: Context,
-  { medium, sizeLimit }: { medium?: string | undefined; sizeLimit?: string | undefined },
+  { medium, sizeLimit, mode = 0o777 }: NonNullable<Volume['emptyDir']>,
 ): Promise<MountedVolume> {
   const mounted = { hostPath: directory, readOnly: false };
   const made = await mkdir(directory, { recursive: true });
   if (made === undefined) return mounted;
-  await chmod(directory, 0o777);
   if (medium === 'Memory' && options.mayMount) {
     const limit = sizeLimit === undefined ? 0 : quantityToNumber(parseQuantity(sizeLimit));
     await mountTmpfs(directory, limit > 0 ? limit : undefined);
   }
+  await chmod(directory, mode);
   await applyFsGroup(directory, ownership(false));
   return mounted;
 }

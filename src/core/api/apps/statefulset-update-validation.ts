@@ -50,7 +50,7 @@ export function validateStatefulSetUpdate(
   const options = { update: true, allowRecreate };
   const oldIsInvalid = [...validateStatefulSetSpec(oldSpec, options)].length > 0;
   addAll(causes, validateStatefulSetSpec(spec, { ...options, skipTemplate: oldIsInvalid }));
-  if (context.emulatedVersion === '1.37') {
+  if (context.emulatedVersion !== '1.36') {
     for (const field of IMMUTABLE_FIELDS)
       addAll(causes, immutable(spec[field], oldSpec[field], fieldPath('spec', field)));
   } else if (!decodedEqual(immutablePart(spec), immutablePart(oldSpec))) {

@@ -257,7 +257,7 @@ function buildObjectDecoder(type: ObjectType, model: TypeModel): Decoder {
 export interface DecodeOptions {
   /** Name of the type in the model. */
   readonly type: string;
-  readonly model?: TypeModel;
+  readonly model?: TypeModel | undefined;
   readonly style?: DecodeStyle;
   /** The JSON text from which `value` was parsed. It is needed to detect duplicate keys. */
   readonly text?: string | undefined;

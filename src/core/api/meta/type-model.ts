@@ -1,5 +1,7 @@
 // The one type model at run time: field names and types of every built-in type, generated at build
 // time. Decoding, patches and OpenAPI read it. Types are built when first asked for.
+import { isAtLeast, type EmulatedVersion } from '../emulated-version.ts';
+import laterFields from '../generated/later-fields.json' with { type: 'json' };
 import data from '../generated/type-model.json' with { type: 'json' };
 
 export type Scalar =
@@ -80,5 +82,23 @@ export function createTypeModel(source: TypeModelData): TypeModel {
   };
 }
 
-/** Every type of the kinds we serve. */
+/** Every type of the kinds we serve, with the fields of all versions. */
 export const builtinTypes: TypeModel = createTypeModel(data);
+
+const byVersion = new Map<EmulatedVersion, TypeModel>();
+
+/** The types as an API server of that version knows them, to which later fields are unknown. */
+export function typesAt(version: EmulatedVersion): TypeModel {
+  const known = byVersion.get(version);
+  if (known) return known;
+  const source: Record<string, TypeModelData[string]> = { ...data };
+  for (const [path = '', since] of laterFields) {
+    if (isAtLeast(version, since as EmulatedVersion)) continue;
+    const [type = '', field = ''] = path.split('.');
+    const { [field]: _later, ...earlier } = source[type] ?? {};
+    source[type] = earlier;
+  }
+  const model = createTypeModel(source);
+  byVersion.set(version, model);
+  return model;
+}

@@ -1,11 +1,11 @@
 // The state of `ordinal move`, which is stored entirely on the source and target sets so that a
 // later command can resume the move.
-import { firstUidOf } from './first-uid.ts';
 import { memoized } from '../../base/pure/memoize.ts';
 import type { ManagedFieldsEntry, PodSpec } from '../generated/types.ts';
 import { fnv32 } from '../meta/fnv.ts';
 import { nameOf, namespaceOf } from '../meta/object.ts';
 import type { AnySet, AnySetSpec } from './any-set.ts';
+import { firstUidOf } from './first-uid.ts';
 import { claimNames, ordinalsOf, ordinalState } from './members.ts';
 import { GROUP_KIND, isValidGroup, type WorkloadGroup } from './move-group.ts';
 

@@ -65,6 +65,7 @@ it("OS-108: the CRD's pod template schema sets a list type only on lists whose k
   });
   expect([...keyed].toSorted()).toEqual([
     'containers',
+    'evictionResponders',
     'initContainers',
     'resourceClaims',
     'schedulingGates',

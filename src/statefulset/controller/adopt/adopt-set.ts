@@ -32,6 +32,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { quotedCommand } from '../../../core/base/pure/command.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { poll } from '../../../core/client/poll.ts';
+import { unknownFieldsIn } from '../../../core/client/unknown-fields.ts';
 import { withAcceptedSpec } from '../../../core/workload/accepted-set.ts';
 import { claimsOwnedBy, transferClaimOwnership } from '../../../core/workload/claim-ownership.ts';
 import { ADOPTED_REVISION } from '../plan/revisions.ts';
@@ -166,8 +167,18 @@ async function createAdopter(
   };
   const api = options.client.resource(resource);
   try {
-    return await api.create(adopter);
+    // The server would otherwise drop the fields that the other kind lacks.
+    return await api.create(adopter, { fieldValidation: 'Strict' });
   } catch (error) {
+    const unknown = unknownFieldsIn(error);
+    if (unknown.length > 0) {
+      const message = `${old.kind} ${name} was not changed, because it has fields that the cluster's ${resource.kind}s lack: ${unknown.join(', ')}`;
+      const action =
+        resource === ordinalSets
+          ? 'upgrade Ordinal and its CustomResourceDefinition, or remove those fields'
+          : 'remove those fields, which the pods of this cluster do not have either';
+      throw new OrdinalError('ORD_ADOPT', message, { action, cause: error });
+    }
     if (!isAlreadyExists(error)) throw error;
     const there = await api.get({ namespace, name });
     if (isTerminating(there)) {

@@ -71,7 +71,7 @@ export function mayAdvanceRevision(
   status: Pick<AnySetStatus, 'rollout'>,
 ): boolean {
   const rolls =
-    options.emulatedVersion === '1.37' || set.spec?.updateStrategy?.type === 'RollingUpdate';
+    options.emulatedVersion !== '1.36' || set.spec?.updateStrategy?.type === 'RollingUpdate';
   return rolls && !keepsOldRevisions(set, status);
 }
 

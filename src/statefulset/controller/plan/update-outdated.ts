@@ -72,7 +72,7 @@ function outdatedMembers(snapshot: Snapshot, found: FoundMembers, count = Infini
 function severalAtOnce(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
   const { set, options } = snapshot;
   const hasTwoPhases =
-    options.emulatedVersion === '1.37' && !isOrdered(set) && set.kind !== 'OrdinalSet';
+    options.emulatedVersion !== '1.36' && !isOrdered(set) && set.kind !== 'OrdinalSet';
   return hasTwoPhases ? twoPhases(snapshot, found) : withinBudget(snapshot, found);
 }
 

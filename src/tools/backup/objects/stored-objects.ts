@@ -1,7 +1,6 @@
 // Which objects a backup stores, and in what form. It omits what the cluster recreates by itself
 // and what describes one particular cluster. The rules are listed in docs/reference/backup.md.
 // Pure.
-import { FIRST_UID_ANNOTATION } from '../../../core/api/ordinal/first-uid.ts';
 import type {
   Job,
   JobCondition,
@@ -22,6 +21,7 @@ import {
 import { ORDINAL_GROUP } from '../../../core/api/ordinal/any-set.ts';
 import { withoutBreakage } from '../../../core/api/ordinal/breakage.ts';
 import { DATA_ORIGIN } from '../../../core/api/ordinal/data-origin.ts';
+import { FIRST_UID_ANNOTATION } from '../../../core/api/ordinal/first-uid.ts';
 import {
   INCOMPLETE_RESTORE_ANNOTATION,
   RESTORED_UID,

@@ -184,7 +184,10 @@ function judgeDowngrade(
   if (differsIn(Math.max(digitsOf(versions, from), refusesLater)) || crossesFormat) {
     return { kind: 'downgrade', effect: CANNOT_OPEN, isCertain: true };
   }
-  if (!differsIn(mayRefuseLater)) return undefined;
+  // Up to the newest format that we know, the list tells which releases open each other's files.
+  const newest = formats.map(parseVersion).at(-1);
+  const isKnown = newest && compareVersions(from.slice(0, newest.length), newest) <= 0;
+  if (isKnown || !differsIn(mayRefuseLater)) return undefined;
   return { kind: 'downgrade', effect: 'may refuse the data of a later release', isCertain: false };
 }
 

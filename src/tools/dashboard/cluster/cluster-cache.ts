@@ -1,6 +1,5 @@
 // Watches the resources behind all views, once for all browser tabs, and monitors the API server's
 // reachability.
-import { DEFAULT_VERSION } from '../../../core/api/emulated-version.ts';
 import {
   controllerOf,
   nameOf,
@@ -16,8 +15,7 @@ import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.t
 import { sleep } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { unlessAborted } from '../../../core/client/abort.ts';
-import { plannerOptions } from '../../../statefulset/controller/engine-options.ts';
-import { readServerFacts, type ServerFacts } from '../../explain/read-facts.ts';
+import { plannerOptionsFor, readServerFacts, type ServerFacts } from '../../explain/read-facts.ts';
 import type { Ref } from '../protocol.ts';
 import { WatchedKind, type WatchOptions } from './watched-kind.ts';
 
@@ -60,7 +58,7 @@ export class ClusterCache {
   readonly kinds: ReturnType<typeof watchedKinds>;
   readonly all: readonly WatchedKind<KubernetesObject>[];
   server: ServerFacts = {
-    options: plannerOptions({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION }),
+    options: plannerOptionsFor(),
   };
   /** Why the server does not answer. */
   lost: string | undefined;

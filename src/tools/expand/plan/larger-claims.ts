@@ -4,7 +4,7 @@ import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts'
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import { commandLines } from '../../../core/base/pure/command.ts';
 import { expandCommand } from '../../owners/plan/expand-command.ts';
-import { formerNameOf, otherClassWithStops } from '../../owners/plan/other-class.ts';
+import { formerNameOf, otherClassCommands } from '../../owners/plan/other-class.ts';
 import type { Expansion, Obstacle } from './expansion.ts';
 
 export interface Surroundings {
@@ -36,7 +36,7 @@ export function classObstacle(
   const storageClass = able.length === 1 ? able[0]! : 'CLASS';
   const which = able.length > 1 ? `, which is one of ${able.join(', ')}` : '';
   const commands = [
-    ...otherClassWithStops(fixed, { storageClass, workloads: around.workloads }),
+    ...otherClassCommands(fixed, { storageClass, workloads: around.workloads }),
     expandCommand(target, size, template?.name),
   ];
   const after = template ? '' : `, and name the new class in the manifest of ${nameOf(first)}`;

@@ -6,10 +6,10 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import { commandOf } from '../../../core/base/pure/command.ts';
-import { formerNameOf, otherClassCommands } from '../../owners/plan/other-class.ts';
+import { formerNameOf, otherClassCommands, otherClassText } from '../../owners/plan/other-class.ts';
 import { isHook } from './application.ts';
 import type { Change } from './change.ts';
-import { stopBothVersions, stopCommands } from './commands.ts';
+import { stopBothVersions } from './commands.ts';
 import type { Problem } from './finding.ts';
 import { deleteJobPodsCommands, jobsMounting } from './jobs.ts';
 import { identityOf } from './object-names.ts';
@@ -23,14 +23,11 @@ export function otherClassSteps(
   const release = isHook(claim) ? undefined : renders.release;
   const users = before.users.get(keyOf(claim)) ?? [];
   const clearing = deleteJobPodsCommands(jobsMounting(before, namespace, [name]));
-  const forward = {
-    how: `Keep the old class, or stop all pods that use the PVC, and copy its data to a new one. Continue only while each command succeeds. PVC ${former} keeps the old volume until you delete it:`,
-    commands: [
-      ...clearing,
-      ...users.flatMap(stopCommands),
-      ...otherClassCommands(claim, { storageClass, release }),
-    ],
-  };
+  const workloads = users
+    .map(({ object }) => object)
+    .filter(({ kind }) => /^(Deployment|StatefulSet|OrdinalSet)$/.test(kind));
+  const copy = otherClassCommands([claim], { storageClass, workloads, release });
+  const forward = { how: otherClassText(claim), commands: [...clearing, ...copy] };
   const reassign = (from: string, to: string, ...flags: string[]) =>
     commandOf('ordinal', 'reassign', `pvc/${from}`, '--to', to, ...flags, '-n', namespace);
   const back = {

@@ -1,5 +1,4 @@
 // Builds the objects that a move creates in the target cluster: the empty set, PVCs and a PDB.
-import { firstUidOf } from '../../../core/api/ordinal/first-uid.ts';
 import type {
   PersistentVolumeClaim,
   PodDisruptionBudget,
@@ -7,6 +6,7 @@ import type {
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { firstUidOf } from '../../../core/api/ordinal/first-uid.ts';
 import { podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   COPY_OF_ANNOTATION,

@@ -1,5 +1,4 @@
 // Finds the obstacles to a move, before anything is changed.
-import { firstUidOf } from '../../../core/api/ordinal/first-uid.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { apiGroupOf } from '../../../core/api/meta/group-kind.ts';
 import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-release.ts';
@@ -10,6 +9,7 @@ import {
   isStoppedOrStarting,
   type AnySet,
 } from '../../../core/api/ordinal/any-set.ts';
+import { firstUidOf } from '../../../core/api/ordinal/first-uid.ts';
 import { runningOrdinalsOf, podNameOf } from '../../../core/api/ordinal/members.ts';
 import {
   annotationOf,

@@ -7,34 +7,8 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isClaimOfSet } from '../../../core/api/ordinal/members.ts';
 import { commandOf, type Command } from '../../../core/base/pure/command.ts';
 
-interface OtherClass {
-  readonly storageClass: string;
-  /** The Helm release that is to adopt the new PVC. */
-  readonly release?: string | undefined;
-}
-
 /** The name under which the PVC with the old class is kept. */
 export const formerNameOf = (claim: KubernetesObject) => `${nameOf(claim)}-old`;
-
-/** No pod may use the PVC. Each command must succeed before the next one runs. */
-export function otherClassCommands(
-  claim: KubernetesObject,
-  { storageClass, release }: OtherClass,
-): Command[] {
-  const name = nameOf(claim);
-  const namespace = namespaceOf(claim);
-  const ordinal = (...args: string[]) =>
-    commandOf('ordinal', ...args, ...(namespace === '' ? [] : ['-n', namespace]));
-  const folder = `./backup-of-${name}/`;
-  const copy = `${name}-new`;
-  const adoption = release === undefined ? [] : ['--release', release];
-  return [
-    ordinal('backup', folder, `pvc/${name}`),
-    ordinal('restore', folder, `pvc/${name}`, '--new-name', copy, '--storage-class', storageClass),
-    ordinal('reassign', `pvc/${name}`, '--to', formerNameOf(claim)),
-    ordinal('reassign', `pvc/${copy}`, '--to', name, ...adoption),
-  ];
-}
 
 /** The class that the rejected changes of a PVC ask for, if they ask for nothing else. */
 export function wantedClassOf(rejected: readonly FieldChange[]): string | undefined {
@@ -43,28 +17,62 @@ export function wantedClassOf(rejected: readonly FieldChange[]): string | undefi
   return field === 'spec.storageClassName' && typeof to === 'string' && to !== '' ? to : undefined;
 }
 
-interface ScaledCopy {
+interface OtherClass {
   readonly storageClass: string;
   /** The Deployments and sets of the namespace. */
   readonly workloads: readonly KubernetesObject[];
+  /** The Helm release that is to adopt the new PVCs, if their annotations do not name it. */
+  readonly release?: string | undefined;
 }
 
-/** Scales the PVCs' workloads to zero, gives the PVCs the class, and scales them up again. */
-export function otherClassWithStops(
+/**
+ * Scales the workloads of the PVCs to zero, copies the data, and scales them up again. Each command
+ * must succeed before the next one runs.
+ */
+export function otherClassCommands(
   claims: readonly KubernetesObject[],
-  { storageClass, workloads }: ScaledCopy,
+  { storageClass, workloads, release }: OtherClass,
 ): Command[] {
+  const namespace = namespaceOf(claims[0] ?? {});
+  const ordinal = (...args: string[]) => commandOf('ordinal', ...args, '-n', namespace);
   const users = (workloads as AnySet[]).filter((workload) =>
     claims.some((claim) => usesClaim(workload, nameOf(claim))),
   );
+  const holder = users.find((user) => claims.every((claim) => usesClaim(user, nameOf(claim))));
+  const folder = `./backup-of-${holder ? nameOf(holder) : namespace}/`;
+  const copies = claims.map((claim) => {
+    const name = nameOf(claim);
+    const options = ['--new-name', `${name}-new`, '--storage-class', storageClass];
+    return ordinal('restore', folder, `pvc/${name}`, ...options);
+  });
+  const swaps = claims.flatMap((claim) => {
+    const name = nameOf(claim);
+    const adopter = release ?? helmReleaseOf(claim);
+    return [
+      ordinal('reassign', `pvc/${name}`, '--to', formerNameOf(claim)),
+      ordinal(
+        'reassign',
+        `pvc/${name}-new`,
+        '--to',
+        name,
+        ...(adopter ? ['--release', adopter] : []),
+      ),
+    ];
+  });
   return [
     ...users.flatMap(stopCommands),
-    ...claims.flatMap((claim) =>
-      otherClassCommands(claim, { storageClass, release: helmReleaseOf(claim) }),
-    ),
+    ordinal('backup', folder, holder ? labelOf(holder) : `namespace/${namespace}`),
+    ...copies,
+    ...swaps,
     ...users.flatMap(startCommands),
   ];
 }
+
+/** The text before those commands. */
+export const otherClassText = (claim: KubernetesObject) =>
+  `Keep the old class, or copy the data to a new PVC, while no pod or Job uses it. Continue only while each command succeeds. PVC ${formerNameOf(claim)} keeps the old volume until you delete it:`;
+
+const labelOf = (workload: AnySet) => `${workload.kind.toLowerCase()}/${nameOf(workload)}`;
 
 export function usesClaim(workload: KubernetesObject, claim: string): boolean {
   const { template } = (workload as AnySet).spec ?? {};
@@ -73,14 +81,7 @@ export function usesClaim(workload: KubernetesObject, claim: string): boolean {
 }
 
 const kubectl = (verb: string, workload: AnySet, ...rest: string[]) =>
-  commandOf(
-    'kubectl',
-    verb,
-    `${workload.kind.toLowerCase()}/${nameOf(workload)}`,
-    '-n',
-    namespaceOf(workload),
-    ...rest,
-  );
+  commandOf('kubectl', verb, labelOf(workload), '-n', namespaceOf(workload), ...rest);
 
 /** The command that sets `whenScaled`, for a set whose scale-down would delete its PVCs. */
 function retention(workload: AnySet, whenScaled: string): Command[] {

@@ -37,6 +37,7 @@ interface Handler {
   sleep?: SleepAction | undefined;
 }
 
+const GRPC_MODES = ['Plaintext', 'TLS'];
 const HANDLERS = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const;
 
 /** Checks that exactly one handler is set, and validates it. */
@@ -61,6 +62,8 @@ function validateAction(handler: Handler, path: FieldPath, grace: number | undef
   if (httpGet) addAll(causes, validateHttpGet(httpGet, path));
   if (tcpSocket) addAll(causes, portNumberOrName(tcpSocket.port, path.child('port')));
   if (grpc) addAll(causes, portNumber(grpc.port ?? 0, path.child('port')));
+  if (grpc?.mode !== undefined && !GRPC_MODES.includes(grpc.mode))
+    causes.push(notSupported(path.child('mode'), grpc.mode, GRPC_MODES));
   if (sleep && grace !== undefined && (sleep.seconds < 0 || sleep.seconds > grace)) {
     const message = `must be non-negative and less than terminationGracePeriodSeconds (${grace})`;
     causes.push(invalidValue(path, sleep.seconds, message));
@@ -79,7 +82,20 @@ function validateHttpGet(action: HTTPGetAction, path: FieldPath): Causes {
   for (const { name } of action.httpHeaders ?? []) {
     addAll(causes, invalidForEach(path.child('httpHeaders'), name, validateHttpHeaderName(name)));
   }
+  addAll(causes, validateProtocol(action, path));
   return causes;
+}
+
+function validateProtocol(
+  { protocol = 'HTTP1', scheme, host }: HTTPGetAction,
+  path: FieldPath,
+): Causes {
+  if (protocol === 'HTTP1') return [];
+  const own = path.child('protocol');
+  if (protocol !== 'HTTP2') return [notSupported(own, protocol, ['HTTP1', 'HTTP2'])];
+  if (scheme !== 'HTTP') return [invalidValue(own, protocol, 'is only supported with HTTP (H2C)')];
+  const message = 'must be empty when `protocol` is "HTTP2"';
+  return host ? [invalidValue(path.child('host'), host, message)] : [];
 }
 
 const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;

@@ -23,7 +23,7 @@ import { validateLabelSelector } from '../../meta/labels.ts';
 import { isBlank, requiredText, type Causes } from '../field-rules.ts';
 import { validateNonReservedPath } from '../path-validation.ts';
 import { validateFieldRef, validateResourceFieldRef } from '../pod/downward-api-validation.ts';
-import { validateKeyToPath, validateFileMode } from './volume-item-validation.ts';
+import { validateKeyToPath, validateFileMode, validateFileUser } from './volume-item-validation.ts';
 
 const DOWNWARD_FIELDS: readonly string[] = [
   'metadata.annotations',
@@ -64,6 +64,7 @@ export function validateDownwardFile(file: DownwardAPIVolumeFile, path: FieldPat
     );
   } else causes.push(required(path, 'one of fieldRef and resourceFieldRef is required'));
   addAll(causes, validateFileMode(file.mode, path.child('mode')));
+  addAll(causes, validateFileUser(file.user, path.child('user')));
   return causes;
 }
 
@@ -76,6 +77,7 @@ interface Target {
 export function validateProjectedVolume(volume: ProjectedVolumeSource, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   addAll(causes, validateFileMode(volume.defaultMode, path.child('defaultMode')));
+  addAll(causes, validateFileUser(volume.defaultUser, path.child('defaultUser')));
   const target: Target = { volumePath: path, files: new Set() };
   volume.sources?.forEach((source, i) => {
     const sourcePath = path.child('sources').index(i);
@@ -114,6 +116,8 @@ function validateSource(source: VolumeProjection, path: FieldPath, target: Targe
   if (podCertificate) {
     addAll(causes, validateCertificate(podCertificate, path.child('podCertificate'), target));
   }
+  for (const kind of ['serviceAccountToken', 'clusterTrustBundle', 'podCertificate'] as const)
+    if (source[kind]) addAll(causes, validateFileUser(source[kind].user, path.child(kind, 'user')));
   return causes;
 }
 

@@ -1,7 +1,8 @@
 // Validates the items and file modes of ConfigMap and Secret volumes.
 import type { KeyToPath, StatusCause } from '../../generated/types.ts';
 import { addAll } from '../../meta/add-all.ts';
-import { invalidValue, type FieldPath } from '../../meta/field-errors.ts';
+import { invalidForEach, invalidValue, type FieldPath } from '../../meta/field-errors.ts';
+import { validateId } from '../../meta/names.ts';
 import { requiredText, type Causes } from '../field-rules.ts';
 import { validateNonReservedPath } from '../path-validation.ts';
 
@@ -11,6 +12,10 @@ export function validateFileMode(mode: number | undefined, path: FieldPath): Cau
   return [invalidValue(path, mode, 'must be a number between 0 and 0777 (octal), both inclusive')];
 }
 
+/** The UID that owns a file. */
+export const validateFileUser = (user: number | undefined, path: FieldPath): Causes =>
+  user === undefined ? [] : invalidForEach(path, user, validateId(user));
+
 /** A key and the file it becomes. */
 export function validateKeyToPath(item: KeyToPath, path: FieldPath): Causes {
   const filePath = path.child('path');
@@ -19,5 +24,6 @@ export function validateKeyToPath(item: KeyToPath, path: FieldPath): Causes {
   addAll(causes, requiredText(item.path, filePath));
   addAll(causes, validateNonReservedPath(item.path ?? '', filePath));
   addAll(causes, validateFileMode(item.mode, path.child('mode')));
+  addAll(causes, validateFileUser(item.user, path.child('user')));
   return causes;
 }

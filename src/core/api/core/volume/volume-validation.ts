@@ -21,7 +21,7 @@ import { validateClaimTemplate } from './claim-validation.ts';
 import { validatePortalLength } from './iscsi-validation.ts';
 import { validateLegacySource } from './legacy-volume-validation.ts';
 import { validateDownwardFile, validateProjectedVolume } from './projected-volume-validation.ts';
-import { validateKeyToPath, validateFileMode } from './volume-item-validation.ts';
+import { validateKeyToPath, validateFileMode, validateFileUser } from './volume-item-validation.ts';
 
 const HOST_PATH_TYPES = [
   '',
@@ -169,9 +169,17 @@ function validateVolume(
 }
 
 function emptyDir({ emptyDir: source }: Volume, path: FieldPath): Causes {
-  const limit = source?.sizeLimit;
-  if (limit === undefined || quantitySign(parseQuantity(limit)) >= 0) return [];
-  return [forbidden(path.child('sizeLimit'), 'SizeLimit field must be a valid resource quantity')];
+  const { sizeLimit = '0', mode = 0 } = source ?? {};
+  const causes: StatusCause[] = [];
+  if (quantitySign(parseQuantity(sizeLimit)) < 0) {
+    const message = 'SizeLimit field must be a valid resource quantity';
+    causes.push(forbidden(path.child('sizeLimit'), message));
+  }
+  if (mode < 0 || mode > 0o1777) {
+    const message = 'must be a number between 0 and 01777 (octal), both inclusive';
+    causes.push(invalidValue(path.child('mode'), mode, message));
+  }
+  return causes;
 }
 
 /** A `hostPath`, of a pod or of a persistent volume. */
@@ -205,6 +213,7 @@ function secret({ secret: source }: Volume, path: FieldPath): Causes {
   return [
     ...requiredText(source?.secretName, path.child('secretName')),
     ...validateFileMode(source?.defaultMode, path.child('defaultMode')),
+    ...validateFileUser(source?.defaultUser, path.child('defaultUser')),
     ...validateItems(source?.items ?? [], path.child('items')),
   ];
 }
@@ -213,6 +222,7 @@ function configMap({ configMap: source }: Volume, path: FieldPath): Causes {
   return [
     ...requiredText(source?.name, path.child('name')),
     ...validateFileMode(source?.defaultMode, path.child('defaultMode')),
+    ...validateFileUser(source?.defaultUser, path.child('defaultUser')),
     ...validateItems(source?.items ?? [], path.child('items')),
   ];
 }
@@ -230,6 +240,7 @@ function claim({ persistentVolumeClaim: source }: Volume, path: FieldPath): Caus
 function downwardApi({ downwardAPI: source }: Volume, path: FieldPath): Causes {
   const causes: StatusCause[] = [];
   addAll(causes, validateFileMode(source?.defaultMode, path.child('defaultMode')));
+  addAll(causes, validateFileUser(source?.defaultUser, path.child('defaultUser')));
   // Upstream reports the errors of every file at the volume's path, without the file's index.
   for (const file of source?.items ?? []) addAll(causes, validateDownwardFile(file, path));
   return causes;

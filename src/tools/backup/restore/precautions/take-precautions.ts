@@ -1,5 +1,4 @@
 // What a restore refuses, reports or asks before it changes anything.
-import { droppedFields } from './check-fields.ts';
 import {
   obtainConsent,
   refuseUnconfirmable,
@@ -26,6 +25,7 @@ import type { PreparedRestore } from '../prepare/prepare-restore.ts';
 import { storedSubject } from '../request/open-backup.ts';
 import { restoredDatabases } from './check-databases.ts';
 import { direction, objections, recoveryInOtherCluster } from './check-direction.ts';
+import { droppedFields } from './check-fields.ts';
 import { otherImages } from './check-images.ts';
 import { membersOfCopy } from './check-members.ts';
 import {

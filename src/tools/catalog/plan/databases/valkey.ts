@@ -11,6 +11,8 @@ export const VALKEY: Database = {
     digits: 1,
     opens: 'any',
     opensAfterCrash: true,
+    formats: ['9.2'],
+    mayRefuseLater: 2,
     latest: '9',
     opensFilesOf: { Redis: '7.2', KeyDB: '6' },
     advice: BACKUP_ADVICE,

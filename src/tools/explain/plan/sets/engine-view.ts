@@ -18,7 +18,11 @@ import { claimsOfSet, findNamed, type ClusterFacts } from '../facts.ts';
 
 /** The snapshot of the controller's next sync. */
 export function snapshotOf(set: AnySet, facts: ClusterFacts): Snapshot {
-  const { nowMs, options, claims = [], nodes } = facts;
+  const { nowMs, claims = [], nodes } = facts;
+  // A server without the gate drops `maxUnavailable`, so one that has kept the field honours it.
+  const isGated = set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable !== undefined;
+  const hasGate = set.kind === 'StatefulSet' && isGated && !facts.options.maxUnavailable;
+  const options = hasGate ? { ...facts.options, maxUnavailable: true } : facts.options;
   const pods = memberPodsOf(set, facts.pods);
   return {
     set,
