@@ -36,3 +36,24 @@ test.each([
     expect(text.includes('helm uninstall')).toBe(sets.length === 0);
   },
 );
+
+test('a release whose PVC has stayed behind is not to be uninstalled', () => {
+  const name = { kind: 'StatefulSet', namespace: 'default', name: 'db' };
+  const request = { from: { name: 'a' }, to: { name: 'b' }, name } as unknown as MoveRequest;
+  const set = setOf('db');
+  const metadata = { namespace: 'default', name: 'dumps', annotations };
+  const claim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata,
+    spec: { volumeName: 'pv' },
+  };
+  const left = [{ set, claims: [claim] } as unknown as SideView];
+  const text = finishedMoveText(
+    request,
+    { arrived: [set], left, beside: [], schedules: [] },
+    { from: {}, to: {} },
+  );
+  expect(text).toMatch(/Do not uninstall the release yet.*pvc\/dumps/);
+  expect(text).not.toContain('helm uninstall');
+});

@@ -15,7 +15,12 @@ import { commandWriter } from '../../core/shell/command-writer.ts';
 import { isUnexamined } from '../../core/volume-guard/plan/reason.ts';
 import type { GroupResult } from '../../tools/move/group/group-result.ts';
 import type { MoveRequest } from '../../tools/move/move-state.ts';
-import { releaseMoveCommand, workloadWordOf } from '../../tools/move/plan/release-parts.ts';
+import { claimsOfPodsOf } from '../../tools/move/plan/group/workloads.ts';
+import {
+  isOfSameRelease,
+  releaseMoveCommand,
+  workloadWordOf,
+} from '../../tools/move/plan/release-parts.ts';
 import type { SideView } from '../../tools/move/plan/view.ts';
 
 /** The options that select the cluster which the members have left, and the one where they run. */
@@ -90,6 +95,18 @@ function removalText(
   );
 }
 
+/** `helm uninstall` would delete these, although only a move of the release takes them along. */
+function unmovedClaimsOf(left: readonly SideView[]) {
+  const named = left.flatMap(({ set }) => claimsOfPodsOf(set));
+  return (left[0]?.claims ?? []).filter(
+    (claim) =>
+      isOfSameRelease(left[0]!.set, claim) &&
+      claim.spec?.volumeName &&
+      annotationOf(claim, COPY_OF_ANNOTATION) === undefined &&
+      !named.includes(nameOf(claim)),
+  );
+}
+
 function releaseText(
   { from, to, name, isBack, moveOptions = [] }: MoveRequest,
   { left, group, beside }: MoveResult,
@@ -102,13 +119,13 @@ function releaseText(
   const release = set && helmReleaseOf(set);
   if (!set || release === undefined) return '';
   const caution = `After that, an upgrade of the Helm release ${release} there would start a second, empty ${group ? 'application' : 'set'}. `;
-  const live = beside.filter(({ kind }) => kind !== 'DaemonSet');
+  const live = [...beside.filter(({ kind }) => kind !== 'DaemonSet'), ...unmovedClaimsOf(left)];
   if (live.length > 0) {
     const isPlain = live.length === 1 && isSet(live[0]!);
     const options = [...moveOptions, ...(isPlain ? [] : ['--at-once'])];
     return (
-      `${caution}Do not uninstall the release yet, because it still has ${live.every(isSet) ? 'members' : 'workloads'} in ${from.name} ` +
-      `(${live.map(workloadWordOf).join(', ')}). To move them first, run:\n` +
+      `${caution}Do not uninstall the release yet, because it still has ${live.every(isSet) ? 'members' : 'other parts'} in ${from.name} ` +
+      `(${live.map((one) => (isClaim(one) ? wordOf(one) : workloadWordOf(one))).join(', ')}). To move them first, run:\n` +
       linesOf([releaseMoveCommand(set, options)], isBack ? access.to : access.from)
     );
   }
