@@ -34,6 +34,7 @@ import {
 import { isInstalledAtTarget } from './helm-history.ts';
 import { refusal, type MoveRequest } from './move-state.ts';
 import { claimsInUse } from './plan/group/survey.ts';
+import { isPodOfAny } from './plan/group/workloads.ts';
 import type { MoveSettings } from './plan/pre-move-state.ts';
 import { newQuotaDemand } from './plan/quota.ts';
 import { hasMembers } from './plan/release-parts.ts';
@@ -108,7 +109,8 @@ export async function checkSubject(
     : undefined;
   const isTogether = sets.length !== 1 || (hasOthers && options.isAtOnce === true);
   const own = new Set(group?.survey.source.group!.pods.map(uidOf));
-  const isOfGroup = group && isTogether ? (pod: Pod) => own.has(uidOf(pod)) : undefined;
+  const isOwn = (pod: Pod) => own.has(uidOf(pod)) || isPodOfAny(pod, content.workloads);
+  const isOfGroup = group && isTogether ? isOwn : undefined;
   const all = [...remarks, ...(group?.remarks ?? [])];
   return { content, group, remarks: all, isTogether, settings: { ...common, isOfGroup } };
 }

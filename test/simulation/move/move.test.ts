@@ -8,10 +8,12 @@ const seeds = [1, 2, 3, 6, 7, 30_213];
 const RELEASE_SEEDS = [5, 10, 15, 20];
 /** These draw Deployments, a CronJob and PVCs, with no set, one and two. */
 const APPLICATION_SEEDS = [4, 9, 14];
+/** A Job begins on the PVC of a set while the release is checked. */
+const NEW_JOB_SEED = 2219;
 /** Draws an OrdinalSet of two members with hooks and a budget. */
 const SWEPT_SEED = 51;
 
-test.each([...seeds, ...RELEASE_SEEDS, ...APPLICATION_SEEDS])(
+test.each([...seeds, ...RELEASE_SEEDS, ...APPLICATION_SEEDS, NEW_JOB_SEED])(
   'seed %i: no write is lost, no ordinal runs twice, budgets hold',
   async (seed) => {
     expect((await runMove(seed)).violation).toBeUndefined();

@@ -32,7 +32,7 @@ import type { SetName } from '../../backup/objects/set-name.ts';
 import { isBackedUp } from '../../backup/objects/stored-objects.ts';
 import { COPIES_FOR_LABEL } from '../plan/claim-users.ts';
 import { contentOf, type Content } from '../plan/group/content.ts';
-import { claimsOfPodsOf, entryOf } from '../plan/group/workloads.ts';
+import { claimsOfPodsOf, entryOf, isPodOfAny } from '../plan/group/workloads.ts';
 import type { SideView, Workload } from '../plan/view.ts';
 import { readSet, readSideView, type MoveCluster } from '../site.ts';
 
@@ -145,10 +145,12 @@ export async function readGroupView(
     isTerminating(pod) &&
     !pod.metadata.labels?.[COPIES_FOR_LABEL] &&
     claimsOfPodsOf(pod).some((claim) => shared.includes(claim));
+  const workloads = [...deployed.owners, ...scheduled.owners];
   const pods = side.pods
     .filter((pod) => !isTerminal(pod) && !hasMovedGate(pod.spec))
-    .filter((pod) => makers.has(controllerOf(pod)?.uid) || isLeaving(pod));
-  const workloads = [...deployed.owners, ...scheduled.owners];
+    .filter(
+      (pod) => makers.has(controllerOf(pod)?.uid) || isPodOfAny(pod, workloads) || isLeaving(pod),
+    );
   const seen = { workloads, replicaSets: deployed.owned, jobs: scheduled.owned, pods };
   return { ...side, budgets: [], group: seen };
 }

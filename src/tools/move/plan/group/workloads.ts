@@ -106,6 +106,17 @@ const mayRunPods = (job: Job) =>
 
 export const mayWrite = ({ pods, jobs }: GroupView) => pods.length > 0 || jobs.some(mayRunPods);
 
+/** By the name of its owner, which may have been created after the owners were listed. */
+export function isPodOfAny(pod: Pod, workloads: readonly Workload[]): boolean {
+  const { kind, name = '' } = controllerOf(pod) ?? {};
+  const hash = pod.metadata.labels?.['pod-template-hash'];
+  return workloads.some((one) =>
+    isCronJob(one)
+      ? kind === 'Job' && /^(.+)-\d{8,}$/.exec(name)?.[1] === nameOf(one)
+      : kind === 'ReplicaSet' && name === `${nameOf(one)}-${hash}`,
+  );
+}
+
 export function podsOfWorkload(group: GroupView, workload: Workload): Pod[] {
   const makers = [...group.replicaSets, ...group.jobs].filter((one) =>
     isControlledBy(one, workload),
