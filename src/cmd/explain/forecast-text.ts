@@ -10,7 +10,15 @@ import type { ForecastStep } from '../../tools/explain/plan/forecast/simulated-p
 import type { Forecast } from '../../tools/explain/published.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {
-  return linesText(forecasts.flatMap(forecastLines), columnsOf(process.stdout));
+  const all = forecasts.map((forecast) => ({ forecast, lines: forecastLines(forecast) }));
+  const quiet = all.filter(
+    ({ forecast, lines }) => forecast.change === 'none' && lines.length === 1,
+  );
+  const counted = new Set(quiet.length > 1 ? quiet : []);
+  const lines = all.flatMap((one) => (counted.has(one) ? [] : one.lines));
+  if (counted.size > 0)
+    lines.push(`${counted.size} ${lines.length > 0 ? 'other ' : ''}objects are unchanged`);
+  return linesText(lines, columnsOf(process.stdout));
 }
 
 const CHANGES: Readonly<Record<Forecast['change'], string>> = {
@@ -93,7 +101,9 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): Line[] {
   const starts = steps.some(({ does }) => does === 'start' || does === 'restart');
   const stops = steps.some(({ does }) => does === 'restart' || does === 'end');
   if (!isMeasured.start && starts) {
-    lines.push('  the startup time is unknown, because it has no pod that has been ready');
+    lines.push(
+      '  the startup time is unknown, because no pod shows how long it took to become ready',
+    );
   } else if (!isMeasured.stop && stops) {
     lines.push(
       '  no pod shutdown has been observed yet, so the estimate uses the full grace period',

@@ -1,14 +1,8 @@
 // `ordinal plan --release`: what upgrading an installed Helm release to a chart would do.
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/self-deleting-folder.ts';
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
-import {
-  HELM_RELEASE_NAME,
-  HELM_RELEASE_NAMESPACE,
-  releaseRecordSelector,
-} from '../../core/api/meta/helm-release.ts';
+import { HELM_RELEASE_NAME, HELM_RELEASE_NAMESPACE } from '../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { configMaps, secrets as secretResource } from '../../core/api/resources.ts';
-import { decodeHelmRecord } from '../../core/archive/helm-record.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { redact } from '../../tools/catalog/plan/hide-secrets.ts';
 import { forecast, type Forecast, type ForecastOptions } from '../../tools/explain/forecast.ts';
@@ -70,9 +64,8 @@ async function lintUpgrade(chart: ChartSource, setting: Setting, tools: ProcessC
   const { client } = cluster;
   const installed = await readRelease(chart.release, cluster, tools);
   const conversion = await readConversion(client, chart.release, installed);
-  const wasOnServer = await wasAppliedOnServer(cluster, chart.release);
   // Helm 3 always merges on the client.
-  const isOnServerWith = ([major] = RECENT_HELM) => wasOnServer && major >= 4;
+  const isOnServerWith = ([major] = RECENT_HELM) => installed.wasOnServer && major >= 4;
   const asApplied = async ({ objects: upgraded, helmVersion }: RenderedRelease) =>
     isOnServerWith(helmVersion)
       ? await withKeptReplicas(client, { previous: installed.objects, upgraded })
@@ -143,19 +136,6 @@ function postponed(finding: Finding): Finding {
   if (!finding.steps.some(({ commands }) => commands?.length)) return finding;
   const how = 'Correct the objects that would be rejected first, and then plan the upgrade again.';
   return { ...rest, steps: [{ how }] };
-}
-
-/** Helm 4 keeps the method of the newest revision. */
-async function wasAppliedOnServer({ client, namespace }: OpenCluster, release: string) {
-  const isSecret = !/^configmaps?$/.test(process.env['HELM_DRIVER'] ?? '');
-  const selection = { namespace, labelSelector: releaseRecordSelector(release) };
-  const { items } = isSecret
-    ? await client.resource(secretResource).list(selection)
-    : await client.resource(configMaps).list(selection);
-  const versionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
-  const [newest] = [...items].sort((left, right) => versionOf(right) - versionOf(left));
-  const record = newest?.data?.['release'];
-  return record !== undefined && decodeHelmRecord(record, { isSecret }).apply_method === 'ssa';
 }
 
 /** Refers to the findings whose commands the forecast assumes. Without any, a refusal is final. */

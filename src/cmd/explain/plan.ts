@@ -47,7 +47,8 @@ export async function runPlan(command: Command): Promise<number> {
   const { forecasts, leaving, result, namespace } = await planOf(flags, fromFile?.accepted ?? []);
   const published = forecasts.map(publishedForecast);
   const reusesValues = flags.release !== undefined;
-  const report = result && writeFindings(result, { ...flags, namespace, reusesValues });
+  const written = result && writeFindings(result, { ...flags, namespace, reusesValues });
+  const report = written && { ...written, findings: causedFirst(written.findings) };
   const entries = withFindings([...published, ...leaving], report?.findings ?? []);
   const hasFindings = report && report.findings.length + report.accepted.length > 0;
   const columns = columnsOf(process.stdout);
@@ -65,6 +66,9 @@ export async function runPlan(command: Command): Promise<number> {
   if (forecasts.some(isInvalid)) return 1;
   return leaving.length === 0 && forecasts.every(({ change }) => change === 'none') ? 0 : 2;
 }
+
+const causedFirst = (findings: readonly WrittenFinding[]) =>
+  findings.toSorted((one, other) => Number(!!one.unchanged) - Number(!!other.unchanged));
 
 async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]) {
   const manifests = await manifestsOf(flags);

@@ -81,10 +81,18 @@ export async function rollout(
     if (!target.signal.aborted) throw error;
     const label = kindAndNameOf(target);
     const message = `timed out after ${options.timeout / 1000}s waiting for ${label}: ${last}`;
-    const action = `see ${quotedCommand('ordinal', 'why', label, '-n', target.namespace)}, or raise --timeout`;
+    const place = [label, '-n', target.namespace];
+    const signal = AbortSignal.timeout(LAST_READ_MS);
+    const set = await readSet({ ...target, signal }).catch(() => undefined);
+    const action = set?.spec?.paused
+      ? `the set is paused, so continue its rollout with ${quotedCommand('ordinal', 'rollout', 'resume', ...place)}`
+      : `see ${quotedCommand('ordinal', 'why', ...place)}, or raise --timeout`;
     throw new OrdinalError('ORD_TIMEOUT', message, { action });
   }
 }
+
+/** After a timeout, the advice must not wait long for a server that does not answer. */
+const LAST_READ_MS = 2000;
 
 function targetOf(
   verb: RolloutVerb,

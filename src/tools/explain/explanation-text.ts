@@ -12,7 +12,10 @@ export function explanationText(
   nowMs: number,
   columns?: number,
 ): string {
-  const parts = explanations.map((one) => linesText(explanationLines(one, nowMs), columns));
+  const printed = new Set<string>();
+  const parts = explanations.map((one) =>
+    linesText(explanationLines(one, nowMs, printed), columns),
+  );
   const unread = new Set(explanations.flatMap((explanation) => explanation.unread));
   if (unread.size > 0) {
     parts.push(
@@ -23,7 +26,7 @@ export function explanationText(
   return parts.join('\n');
 }
 
-function explanationLines(explanation: Explanation, nowMs: number): Line[] {
+function explanationLines(explanation: Explanation, nowMs: number, printed: Set<string>): Line[] {
   const { object, namespace, summary, waits, members } = explanation;
   const place = namespace === '' ? '' : ` in ${namespace}`;
   const isQuiet = waits.length === 0 && members.every((member) => member.waits.length === 0);
@@ -31,10 +34,9 @@ function explanationLines(explanation: Explanation, nowMs: number): Line[] {
   const mayRefuse = object.startsWith('Service/') && explanation.notes?.some(isConcern);
   const end = isQuiet && summary !== 'stopped' && !mayRefuse ? '; nothing is pending' : '';
   const lines: Line[] = [`${object.toLowerCase()}${place}: ${summary}${end}`];
-  lines.push(...waits.flatMap((reason) => reasonLines(reason, nowMs, '  ')));
+  lines.push(...waits.flatMap((reason) => reasonLines(withNewSteps(reason, printed), nowMs, '  ')));
   for (const note of explanation.notes ?? []) lines.push(`  ${noteLine(note)}`);
   const width = Math.max(...members.map((member) => nameOf(member).length));
-  const printed = new Set<string>();
   for (const member of isQuiet ? [] : members) {
     const how = `${member.state}${ageText(member.since, nowMs)}`;
     lines.push(`  ${nameOf(member).padEnd(width)}  ${how}`);
@@ -42,8 +44,7 @@ function explanationLines(explanation: Explanation, nowMs: number): Line[] {
     const isRange = member.ordinals.last > member.ordinals.first;
     for (const reason of member.waits) {
       const message = isRange ? reason.message.replace(/^it will /, 'they will ') : reason.message;
-      const opens = reason.opens.map((step) => unlessPrinted(step, printed));
-      lines.push(...reasonLines({ ...reason, message, opens }, nowMs, indent));
+      lines.push(...reasonLines(withNewSteps({ ...reason, message }, printed), nowMs, indent));
     }
   }
   return lines;
@@ -51,12 +52,22 @@ function explanationLines(explanation: Explanation, nowMs: number): Line[] {
 
 export const noteLine = (note: Note) => (isConcern(note) ? markedText(note) : `note: ${note}`);
 
-/** Members may share a step that recreates their set. Repeating it would delete the new PVCs. */
-function unlessPrinted(step: Step, printed: Set<string>): Step {
-  const key = step.commands.join('\n');
-  if (printed.has(key)) return { how: 'the commands above also cover this member', commands: [] };
-  if (key.includes('--cascade=orphan')) printed.add(key);
-  return step;
+/**
+ * Several objects may have the same remedy, which is printed once. If it recreates their set,
+ * repeating it would even delete the new PVCs.
+ */
+function withNewSteps(reason: Reason, printed: Set<string>): Reason {
+  if (reason.waitsFor !== undefined) return reason;
+  const keyOf = ({ how, commands }: Step) => {
+    const text = commands.join('\n');
+    return text.includes('--cascade=orphan') ? text : `${how}\n${text}`;
+  };
+  const fresh = reason.opens.filter(
+    (step) => step.commands.length === 0 || !printed.has(keyOf(step)),
+  );
+  for (const step of fresh) printed.add(keyOf(step));
+  const above = { how: 'the commands above also cover this', commands: [] };
+  return { ...reason, opens: fresh.length < reason.opens.length ? [...fresh, above] : fresh };
 }
 
 /** `web-2`, `web-3…9`. */

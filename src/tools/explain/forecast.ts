@@ -1,6 +1,7 @@
 // Forecasts the effect of applying manifests, without changing the cluster.
 import type { Deployment } from '../../core/api/generated/types.ts';
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
+import { sizeFault } from '../../core/api/meta/object-size.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { effectiveChanges } from '../../core/api/ordinal/effective-changes.ts';
@@ -15,6 +16,7 @@ import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { withSharedLists } from '../../core/client/shared-lists.ts';
 import { STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
 import { showsSecret } from '../catalog/plan/hide-secrets.ts';
+import { withBackupAdvice } from './forecast-backup.ts';
 import { notesOnNewBudget } from './forecast-budget.ts';
 import { withNextStartWarnings } from './forecast-next-start.ts';
 import { changedConfigKeys, withRestartWarnings } from './forecast-restarts.ts';
@@ -118,7 +120,8 @@ async function forecastAll(
     forecasts.push(written, ...ofSets.filter(({ change }) => change !== 'none'));
   }
   const { pruned = [] } = options;
-  const warned = await withRestartWarnings(forecasts, changedConfigs, { client, write, pruned });
+  const restarted = await withRestartWarnings(forecasts, changedConfigs, { client, write, pruned });
+  const warned = withBackupAdvice(restarted, { stored, write });
   return (
     (await withNextStartWarnings(client, warned, { manifests, stored }).catch(
       options.onUnfinished,
@@ -210,6 +213,9 @@ interface OwnForecast extends Omit<Forecast, 'object' | 'namespace'> {
 
 async function forecastOne(manifest: KubernetesObject, target: Target): Promise<OwnForecast> {
   const { kind, namespace, clock, given } = target;
+  // The server may close the connection instead of answering such a dry run.
+  const tooLarge = sizeFault(manifest);
+  if (tooLarge) return { change: 'refused', fields: [], refusal: tooLarge };
   const { placed, path } = locateManifest(manifest, kind, namespace);
   const request = { ...target, path, nowMs: clock.now(), isOfHelm: given !== undefined };
   const attempt = await tryApply(placed, request);

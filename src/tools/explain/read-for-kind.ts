@@ -34,6 +34,7 @@ import { neededAtNextStart } from './plan/pods/next-start.ts';
 import { objectsNeededForUndo } from './plan/sets/undo-step.ts';
 import { isFull } from './plan/volumes/explain-full-volume.ts';
 import { readClaimUsage } from './read-claim-usage.ts';
+import { readCoordination } from './read-coordination.ts';
 import { readClusterFacts, readRoles, readServerFacts, unlessForbidden } from './read-facts.ts';
 import { readReplicaLogs } from './read-logs.ts';
 import { readNeededObjects } from './read-needed-objects.ts';
@@ -46,6 +47,8 @@ export interface FactsRequest {
   /** Undefined for all namespaced kinds. */
   readonly kind: ExplainedKind | undefined;
   readonly name: string | undefined;
+  /** The question is about the owner of sets, which may be unready although they are not. */
+  readonly isOfOwner?: boolean;
 }
 
 export interface FactsResult {
@@ -108,6 +111,11 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
     replicaLogs: WITH_DATABASES.includes(kind)
       ? readReplicaLogs(client, { sets, pods: name === undefined ? base.facts.pods : asked })
       : undefined,
+    networkPolicies: lists.networkPolicies ?? readPolicies(question, sets),
+    coordination: readCoordination(client, {
+      sets,
+      pods: name === undefined ? base.facts.pods : asked,
+    }),
     refusedPods: readRefusals(question, { ...base.facts, ...lists, sets }),
     roles: ordinal.some(isDividedSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
@@ -147,6 +155,20 @@ const WITH_DATABASES: readonly (ExplainedKind | undefined)[] = [
 
 const readDatabases = ({ client, kind }: FactsRequest, asked: readonly Pod[]) =>
   WITH_DATABASES.includes(kind) ? readDataOutside(client, asked) : undefined;
+
+/** They only add a possible cause for an unready set, so a missing permission is not reported. */
+async function readPolicies(
+  { client, namespace, isOfOwner }: FactsRequest,
+  sets: readonly AnySet[],
+) {
+  const isUnready = ({ spec, status }: AnySet) =>
+    (status?.readyReplicas ?? 0) < (spec?.replicas ?? 1);
+  if (!isOfOwner && !sets.some(isUnready)) return undefined;
+  const selection = namespace === undefined ? {} : { namespace };
+  return await listOf(client, others.networkPolicies, selection).catch(
+    ignoring(isNotFoundOrForbidden),
+  );
+}
 
 function readRefusals({ client, kind, name }: FactsRequest, facts: ClusterFacts) {
   const all: KubernetesObject[] = [...(facts.sets ?? []), ...(facts.deployments ?? [])];

@@ -18,6 +18,7 @@ import { listAll } from '../../core/client/list-all.ts';
 import { restoreAffects } from '../backup/plan/unfinished-restore.ts';
 import { readUnfinishedRestores } from '../backup/unfinished/read-unfinished.ts';
 import { explainExpansions } from './explain-expansions.ts';
+import { explainReleases } from './explain-releases.ts';
 import {
   EXPLAINED_KINDS,
   explainNamespace,
@@ -61,7 +62,7 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
   const { clock, namespace, object, custom, withOthers = false } = options;
   const kind = object?.kind ?? (withOthers && !custom ? undefined : 'StatefulSet');
   const question = { client, namespace, nowMs: clock.now(), kind, name: (object ?? custom)?.name };
-  const { facts: read, unread } = await readFactsForKind(question);
+  const { facts: read, unread } = await readFactsForKind({ ...question, isOfOwner: !!custom });
   const facts = { ...read, isOverdue: options.isOverdue };
   const write = options.writeStep ?? writeStep;
   const owners = kind ? [] : await readOwners(client, facts.sets ?? []);
@@ -79,11 +80,20 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
     facts.claims ? await readUnfinishedRestores(client, { ...facts, claims: facts.claims }) : []
   ).filter((restore) => question.name === undefined || restoreAffects(restore, question.name));
   const ofNamespaces = kind ? [] : await explainNamespaces(client, namespace);
+  const named =
+    object?.name === undefined
+      ? undefined
+      : findNamed(objectsOfKind(object.kind, facts), object.name);
+  const isOfReleases = withOthers && !custom && (!object || named !== undefined);
+  const releases = isOfReleases
+    ? await explainReleases({ client, namespace, object: named }, facts)
+    : [];
   return [
     ...ofNamespaces,
     ...ofOwners,
     ...asked,
     ...expansions,
+    ...releases,
     ...restores.map(explainRestore),
   ].map((explanation) => {
     const {

@@ -9,6 +9,7 @@ import {
 import { isBudgetOfMove } from '../../../core/api/ordinal/move-record.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import {
+  isGuessOfLatest,
   directoriesOffPvc,
   locateVolume,
   type Directory,
@@ -98,7 +99,7 @@ export function auditedDatabasesIn(
   return [...application.workloads.values()]
     .flatMap((workload) => serversIn(workload, application).filter(hasKnownImage))
     .map((server) => {
-      const offPvc = directoriesOffPvc(server);
+      const offPvc = directoriesOffPvc(server).filter((one) => !isGuessOfLatest(one));
       return { ...server, offPvc, dump: offPvc.length > 0 ? dumpOf(server) : undefined };
     });
 }

@@ -20,7 +20,10 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import { CLAIM_SUBJECT } from '../objects/set-name.ts';
 import { withExistingClasses, bindingOf } from './claims/restore-class.ts';
@@ -30,6 +33,9 @@ import { warnOfEmptyWorkloads } from './in-place/empty-workloads.ts';
 import { subPathsOf } from './in-place/foreign-entries.ts';
 import { checkFreeSpace, oversizeWarningOf } from './in-place/foresee-space.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
+import { previousData } from './in-place/previous-data.ts';
+import { checkReplacement } from './in-place/replace-data.ts';
+import { refuseOtherBackup } from './in-place/restore-in-place.ts';
 import { missingMembers, planMember } from './in-place/restore-member.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
 import { keysText, warnOfOutdatedPods } from './in-place/secrets/restore-passwords.ts';
@@ -100,7 +106,7 @@ async function previewApplication(
     const { ordinal } = extent;
     const member = { backup, decision, set: setOfMember(backup, set, ordinal), ordinal };
     const { members } = await planAfterRollout((own) => planMember(cluster, member, own), work);
-    await checkFreeSpace(cluster, { backup, members }, work);
+    await checkInPlace(cluster, { ...prepared, subject: member.set, members, missing: [] }, work);
     await warnOfEmptyWorkloads(cluster.client, { backup, members }, work);
     return previewOf(members.flatMap(replacedClaims));
   }
@@ -109,7 +115,7 @@ async function previewApplication(
       (own) => planInPlace(cluster, { backup, subject: set, decision }, own),
       work,
     );
-    await checkFreeSpace(cluster, { backup, members }, work);
+    await checkInPlace(cluster, { ...prepared, subject: set, members, missing, passwords }, work);
     await warnOfEmptyWorkloads(cluster.client, { backup, members, missing }, work);
     const remark = 'with its other missing objects';
     const created = missing.map(
@@ -130,6 +136,22 @@ async function previewApplication(
   for (const part of prepared.parts)
     objects.push(...(await previewMissing(cluster, { ...prepared, backup: part })));
   return previewOf(objects);
+}
+
+/** Throws each refusal that the restore meets between its plan and its first change. */
+async function checkInPlace(
+  cluster: OpenCluster,
+  replaced: Omit<Parameters<typeof previousData>[1], 'sets'>,
+  work: OperationContext,
+): Promise<void> {
+  const { backup, members, options } = replaced;
+  if (members.length === 0) return;
+  refuseOtherBackup(members, { backup, options });
+  const sets = [...new Set(members.flatMap(({ set }) => set ?? []))];
+  await previousData(cluster, { ...replaced, sets }, work);
+  const { suspend, ignorePlacement } = options;
+  await checkReplacement(cluster, { backup, members, suspend, ignorePlacement }, work);
+  await checkFreeSpace(cluster, { backup, members }, work);
 }
 
 async function previewMissing(

@@ -127,6 +127,8 @@ export interface VersionRules {
   readonly opensFilesOf?: Readonly<Record<string, string>>;
   /** Matches a command, an image or a variable that converts the files before the server starts. */
   readonly converter?: RegExp;
+  /** In the log of a server that refuses its files, captures the version that has written them. */
+  readonly ofData?: RegExp;
   /** The oldest version whose files the converter accepts. */
   readonly oldestConverted?: string;
   readonly advice: string;

@@ -76,7 +76,23 @@ export function latestLayoutOf(image: string | undefined, database: Database) {
 export const isDockerOfficial = (image: string | undefined) =>
   parseImage(image).owner === 'library';
 
-export const isAlpine = (image: string | undefined) => parseImage(image).tag.includes('alpine');
+/** The releases of Debian from 8. */
+const DEBIAN = ['jessie', 'stretch', 'buster', 'bullseye', 'bookworm', 'trixie', 'forky', 'duke'];
+
+/** The Linux distribution of an image, with its release if the tag names one: `Debian 12`. */
+export function distributionOf(image: string | undefined): string | undefined {
+  const { tag } = parseImage(image);
+  if (isAlpine(image)) return 'Alpine';
+  const index = DEBIAN.findIndex((name) => tag.includes(name));
+  const debian = index < 0 ? /debian-?(\d+)/.exec(tag)?.[1] : `${index + 8}`;
+  if (debian) return `Debian ${debian}`;
+  const ubuntu = /bionic|focal|jammy|noble|resolute/.exec(tag)?.[0];
+  const ubi = /ubi(\d+)/.exec(tag)?.[1];
+  if (ubuntu ?? ubi) return ubuntu ? `Ubuntu ${ubuntu}` : `UBI ${ubi}`;
+  return isDockerOfficial(image) ? 'Debian' : undefined;
+}
+
+const isAlpine = (image: string | undefined) => parseImage(image).tag.includes('alpine');
 
 const BITNAMI_USER = 1001;
 

@@ -74,7 +74,7 @@ function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
     !reachesEnd && 'the rollout will not complete',
     moves &&
       !isMeasured.start &&
-      'the startup time is unknown, because it has no pod that has been ready',
+      'the startup time is unknown, because no pod shows how long it took to become ready',
     stops && !isMeasured.stop && 'the estimate uses the full grace period for each pod that stops',
     rollout.runsHooks && 'the estimate excludes the hooks that run before a pod is deleted',
     listed('new PVCs', rollout.newClaims),

@@ -1,6 +1,5 @@
 // Where Patroni records which member may lead. Without that, it promotes the first one to start,
 // even if it lags. Pure.
-import { matches, selectorFromMap } from '../../../core/api/meta/labels.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { podNameOf, runningOrdinalsOf } from '../../../core/api/ordinal/members.ts';
@@ -9,24 +8,6 @@ import { PATRONI } from '../../catalog/plan/clustering/patroni.ts';
 import { memberSettingsOf } from '../../members/plan/member-settings.ts';
 import { kubectl } from '../object-commands.ts';
 import type { StateElsewhere } from '../steps.ts';
-
-const SUFFIXES = ['', '-leader', '-config', '-sync', '-failover'];
-
-/** Patroni finds its members by the labels of its records, so the pods have those labels too. */
-export function patroniRecordsAmong(set: AnySet, candidates: readonly KubernetesObject[]) {
-  const configuration = candidates.find(({ metadata: { name, labels = {}, annotations } }) => {
-    const isOfPods = matches(selectorFromMap(labels), set.spec?.template.metadata?.labels);
-    const isRecord = name?.endsWith('-config') && annotations?.initialize !== undefined;
-    return isRecord && Object.keys(labels).length > 0 && isOfPods;
-  });
-  if (!configuration) return [];
-  const scope = nameOf(configuration).slice(0, -'-config'.length);
-  // The leader's Endpoints have the name of the scope, and its ConfigMap has a suffix.
-  const names = SUFFIXES.slice(configuration.kind === 'Endpoints' ? 0 : 1).map(
-    (one) => scope + one,
-  );
-  return candidates.filter((one) => one.kind === configuration.kind && names.includes(nameOf(one)));
-}
 
 /** A variable such as PATRONI_ETCD3_HOSTS, or the key `hosts` in a section such as `etcd3`. */
 const STORE_HOST =

@@ -1,4 +1,5 @@
 // The steps for PostgreSQL, with or without Patroni.
+import { patroniRecordsAmong } from '../../catalog/plan/clustering/patroni-records.ts';
 import type { DatabaseSteps } from '../steps.ts';
 import { checkPatroni } from './check-patroni.ts';
 import {
@@ -6,7 +7,7 @@ import {
   synchronousMembersIn,
   WITHOUT_DATABASE,
 } from './patroni-records.ts';
-import { patroniRecordsAmong, patroniStateElsewhere } from './patroni-state.ts';
+import { patroniStateElsewhere } from './patroni-state.ts';
 import { primaryHostsOf } from './primary-hosts.ts';
 import { recoveryWaitsOf } from './recovery-wait.ts';
 

@@ -80,6 +80,10 @@ export interface ClusterFacts {
   readonly dataOutside?: readonly PodWithDataOutside[] | undefined;
   /** Why the API server would not admit the next pod of a workload, by the workload's UID. */
   readonly refusedPods?: ReadonlyMap<string, string> | undefined;
+  /** For a Patroni without a ready member: its logs by `logKey`, and what may be its records. */
+  readonly coordination?:
+    | { readonly logs: ReadonlyMap<string, string>; readonly objects: readonly KubernetesObject[] }
+    | undefined;
   /** The log tails of crashed containers, and of members that are not ready, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
   /** The same for the running servers that may be replicas. */

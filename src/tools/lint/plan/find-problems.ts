@@ -28,6 +28,7 @@ import { namespaceDeleted } from './rules/namespace-deleted.ts';
 import { floatingTag, keysLostOnStop } from './rules/next-start.ts';
 import { noReadinessProbe } from './rules/no-readiness-probe.ts';
 import { objectMissing } from './rules/object-missing.ts';
+import { objectTooLarge } from './rules/object-too-large.ts';
 import { operatorStorageRule } from './rules/operator-storage.ts';
 import { pvcDeletedOnRollback } from './rules/pvc-deleted-on-rollback.ts';
 import { pvcDeletedOnUninstall } from './rules/pvc-deleted-on-uninstall.ts';
@@ -73,6 +74,7 @@ const IMPLEMENTATIONS: Record<RuleName, Rule> = {
   'data-not-on-pvc': dataNotOnPvc,
   'keys-lost-on-stop': keysLostOnStop,
   'floating-tag': floatingTag,
+  'object-too-large': objectTooLarge,
   'eviction-blocked': evictionBlocked,
   'budgets-overlap': budgetsOverlap,
   'no-readiness-probe': noReadinessProbe,

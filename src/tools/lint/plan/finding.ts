@@ -12,6 +12,7 @@ export const RULES = {
   'data-left-behind': 'After the upgrade, pods start without their data.',
   'upgrade-rejected': 'The upgrade is refused, for example because it changes an immutable field.',
   'unknown-field': 'A field or a kind is misspelt, misplaced or unknown.',
+  'object-too-large': "An object is above the API server's limit of 3 MiB.",
   'object-missing': 'After the upgrade, pods need an object that does not exist.',
   'major-version': 'The new version of a database cannot simply open the old files.',
   'image-replaced': 'An image of another family gets the files of a database.',

@@ -43,6 +43,7 @@ export const RULE_TRAITS: Readonly<Record<RuleName, Traits>> = {
   'image-replaced': { ...PLAIN, fields: /image/ },
   'user-changed': { ...PLAIN, fields: /runAs|securityContext/ },
   'unknown-field': PLAIN,
+  'object-too-large': PLAIN,
   'files-deleted': PLAIN,
   'members-removed': { ...PLAIN, fields: /replicas|instances|members|size/i },
   'operator-storage': { ...PLAIN, fields: /storage|volume|persistence/i },

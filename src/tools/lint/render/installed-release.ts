@@ -1,9 +1,17 @@
 // Reads a release as Helm has stored it in a cluster.
 import { releaseRecordSelector } from '../../../core/api/meta/helm-release.ts';
+import {
+  finishCommandOf,
+  isPending,
+  PENDING_ADVICE,
+  pendingText,
+  releaseStateOf,
+  revisionOfRecord,
+} from '../../../core/api/meta/helm-state.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { configMaps, secrets } from '../../../core/api/resources.ts';
 import { decodeHelmRecord, type HelmRecord } from '../../../core/archive/helm-record.ts';
-import { quotedCommand } from '../../../core/base/pure/command.ts';
+import { quoted, quotedCommand } from '../../../core/base/pure/command.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { inputError, type ProcessContext } from './application-source.ts';
 import { objectsOfRelease, withNamespaces } from './render-source.ts';
@@ -16,6 +24,8 @@ export interface InstalledRelease {
   readonly revision: number;
   /** Higher than `revision` after a failed upgrade. */
   readonly lastRevision: number;
+  /** Helm 4 keeps the method of the newest revision. */
+  readonly wasOnServer: boolean;
   /** The installed chart or its values name the kind OrdinalSet, so no post-renderer is needed. */
   readonly knowsOrdinalSets: boolean;
 }
@@ -26,16 +36,22 @@ export async function readRelease(
   { client, namespace }: OpenCluster,
   { environment }: ProcessContext,
 ): Promise<InstalledRelease> {
-  const selection = {
-    namespace,
-    labelSelector: `${releaseRecordSelector(name)},status in (deployed,failed)`,
-  };
+  const selection = { namespace, labelSelector: releaseRecordSelector(name) };
   const isInConfigMaps = /^configmaps?$/.test(environment['HELM_DRIVER'] ?? '');
   const { items } = isInConfigMaps
     ? await client.resource(configMaps).list(selection)
     : await client.resource(secrets).list(selection);
-  const versionOf = ({ metadata }: KubernetesObject) => Number(metadata.labels?.['version']);
-  const revisions = [...items].sort((left, right) => versionOf(right) - versionOf(left));
+  const state = releaseStateOf(items);
+  if (state && isPending(state)) {
+    const action = `${PENDING_ADVICE}: ${quoted(finishCommandOf(state))}`;
+    throw inputError(`the Helm release ${name} cannot be upgraded: ${pendingText(state)}`, action);
+  }
+  const all = [...items].toSorted(
+    (left, right) => revisionOfRecord(right) - revisionOfRecord(left),
+  );
+  const revisions = all.filter(({ metadata }) =>
+    /^(deployed|failed)$/.test(metadata.labels?.['status'] ?? ''),
+  );
   const deployed = revisions.find(({ metadata }) => metadata.labels?.['status'] === 'deployed');
   const base = deployed ?? revisions[0];
   const text = base?.data?.['release'];
@@ -46,14 +62,18 @@ export async function readRelease(
   const record = decodeHelmRecord(text, { isSecret: !isInConfigMaps });
   const { manifest = '', hooks = [] } = record;
   const values = (record.config ?? {}) as JsonObject;
-  const all = [manifest, ...hooks.map((hook) => hook.manifest)].join('\n---\n');
-  const objects = withNamespaces(objectsOfRelease(all, name), namespace);
+  const texts = [manifest, ...hooks.map((hook) => hook.manifest)].join('\n---\n');
+  const newest = all[0]?.data?.['release'] ?? text;
+  const { apply_method: method } =
+    newest === text ? record : decodeHelmRecord(newest, { isSecret: !isInConfigMaps });
+  const objects = withNamespaces(objectsOfRelease(texts, name), namespace);
   return {
     objects,
     values,
+    wasOnServer: method === 'ssa',
     knowsOrdinalSets: textsOf(record).some((source) => source.includes('OrdinalSet')),
-    revision: versionOf(base),
-    lastRevision: versionOf(revisions[0] ?? base),
+    revision: revisionOfRecord(base),
+    lastRevision: revisionOfRecord(revisions[0] ?? base),
   };
 }
 

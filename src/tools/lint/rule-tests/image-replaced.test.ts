@@ -22,6 +22,12 @@ test.each([
   ['postgres:16', 'postgres:16-alpine', /^warning: .*REINDEX/],
   ['bitnami/postgresql:16.4.0', 'bitnamilegacy/postgresql:16.4.0', /^$/],
   ['bitnami/postgresql:16.4.0', 'mirror.example/all/postgresql:16.4.0', /^$/],
+  ['postgres:16-bullseye', 'postgres:16-bookworm', /^warning: .*Debian 12 .* Debian 11.*REINDEX/],
+  ['bitnami/postgresql:16.1.0-debian-11-r3', 'bitnami/postgresql:16.4.0-debian-12-r1', /REINDEX/],
+  ['postgres:16.1-bookworm', 'postgres:16.4-bookworm', /^$/],
+  ['postgres:16', 'postgres:16-bookworm', /^$/],
+  ['postgres:16-alpine3.19', 'postgres:16-alpine3.20', /^$/],
+  ['redis:7-bullseye', 'redis:7-bookworm', /^$/],
   ['postgres:16', 'pgvector/pgvector:pg16', /^$/],
 ])(
   'replacing the image %s with %s is reported only if the new image may not find or open the data',

@@ -5,6 +5,7 @@ import { changeOf } from '../../../lint/plan/change.ts';
 import { findProblems } from '../../../lint/plan/find-problems.ts';
 import { RULE_NAMES } from '../../../lint/plan/finding.ts';
 import { RULE_TRAITS } from '../../../lint/plan/rule-traits.ts';
+import { runningDataNotOnPvc } from '../../../lint/plan/rules/data-not-on-pvc.ts';
 import type { AuditRule } from '../finding.ts';
 
 const SWITCHED_OFF = Object.fromEntries(
@@ -19,7 +20,8 @@ export const staticLintRules: AuditRule = ({ manifests, stores }) => {
       .filter(({ offPvc }) => !offPvc.every(outlivesPod))
       .map(({ workload }) => workload.object),
   );
-  return findProblems(change, [], SWITCHED_OFF).map(({ rule, object, message, steps, ...own }) => {
+  const rules = { ...SWITCHED_OFF, 'data-not-on-pvc': runningDataNotOnPvc };
+  return findProblems(change, [], rules).map(({ rule, object, message, steps, ...own }) => {
     const isGap = rule === 'data-not-on-pvc' && uncovered.has(object);
     return { rule, severity: isGap ? 'error' : own.severity, object, message, steps };
   });

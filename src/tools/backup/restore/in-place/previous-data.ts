@@ -59,6 +59,7 @@ interface Replaced extends DecidedRestore {
   readonly passwords?: readonly RestoredPasswords[];
 }
 
+/** It refuses a location that cannot take the data, and writes nothing until `save` is called. */
 export async function previousData(
   cluster: OpenCluster,
   replaced: Replaced,

@@ -107,15 +107,8 @@ export async function replaceData(
   work: OperationContext,
 ) {
   const { backup, decision, suspend, kept, isClaimNamed } = wanted;
-  const members = wanted.members.map((member) =>
-    wanted.ignorePlacement ? placedAnywhere(member) : member,
-  );
   const { client } = cluster;
-  for (const { member } of members) await assertNodeResponds(client, member.pod, work);
-  const request = helperFor(members[0]!, backup);
-  const { namespace } = request;
-  const template = await planHelper(client, request, work);
-  const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
+  const { members, namespace, template, claims } = await planReplacement(cluster, wanted, work);
   const hasLeftovers = await wasUnpacking(client, namespace, claims);
   // This Job has no pod. While it exists, no other restore takes the members over.
   const lease = { namespace, name: newJobName(), template, parallelism: 0 };
@@ -167,6 +160,41 @@ export async function replaceData(
     hasLeftovers,
   };
   return await carryOut(cluster, { run, job }, work);
+}
+
+/** For a dry run: throws what `replaceData` would before it has changed anything. */
+export async function checkReplacement(
+  cluster: OpenCluster,
+  wanted: Pick<DataReplacement, 'backup' | 'members' | 'suspend' | 'ignorePlacement'>,
+  work: OperationContext,
+): Promise<void> {
+  const { backup, suspend } = wanted;
+  const { members, namespace, claims } = await planReplacement(cluster, wanted, work);
+  const intact = members.flatMap(({ volumes }) =>
+    volumes.flatMap(({ stored, loss }) => (loss ? [] : nameOf(stored))),
+  );
+  const gate = new StopGate(cluster, 'restore', work);
+  const scope = { namespace, claims, intact, suspend, gate, holder: 'dry-run' };
+  await new Blockers(
+    cluster.client,
+    { ...scope, backup: backup.name, objects: backup.objects },
+    work,
+  ).check();
+}
+
+async function planReplacement(
+  { client }: OpenCluster,
+  wanted: Pick<DataReplacement, 'backup' | 'members' | 'ignorePlacement'>,
+  work: OperationContext,
+) {
+  const members = wanted.members.map((member) =>
+    wanted.ignorePlacement ? placedAnywhere(member) : member,
+  );
+  for (const { member } of members) await assertNodeResponds(client, member.pod, work);
+  const request = helperFor(members[0]!, wanted.backup);
+  const template = await planHelper(client, request, work);
+  const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
+  return { members, namespace: request.namespace, template, claims };
 }
 
 /** The helper of a member that keeps a volume has to run where that volume is. */

@@ -221,7 +221,7 @@ async function planAndReplace(
   };
 }
 
-function refuseOtherBackup(
+export function refuseOtherBackup(
   members: readonly { readonly unfinished: string | undefined }[],
   { backup, options }: Pick<InPlace, 'backup' | 'options'>,
 ): void {

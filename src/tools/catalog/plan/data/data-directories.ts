@@ -66,6 +66,9 @@ export interface Directory extends PathLocation {
 /** Takes the place of a path in messages and reports. */
 export const SECRET_PATH = 'the directory that a Secret names';
 
+/** A server that has run with its PVC at the path of an older version probably is that version. */
+export const isGuessOfLatest = ({ ofLatest, isGuess }: Directory) => !!ofLatest && !!isGuess;
+
 export const outlivesPod = ({ storage }: PathLocation) =>
   ['pvc', 'hostPath', 'nfs', 'other'].includes(storage);
 

@@ -121,6 +121,7 @@ export const POSTGRESQL: Database = {
     longerBefore: 10,
     opens: 'none',
     latest: '18',
+    ofData: /initialized by PostgreSQL version (\d+(?:\.\d+)?)/,
     converter: /pg_upgrade|pgautoupgrade/i,
     advice: `${DUMP_ADVICE} pg_upgrade can convert the files instead.`,
   },

@@ -55,6 +55,8 @@ export function notesOnChange({ live, wanted, fields, facts, keepsPods }: Change
       'The update continues only after hooks.verify has succeeded in each updated member.',
     );
   }
+  if (live && wanted.spec?.paused && ofTemplate.length > 0)
+    notes.push('The set is paused, so no pod is updated until you resume it.');
   notes.push(...unknownOverrideFields(wanted));
   const group = wanted.spec?.updateStrategy?.rollingUpdate?.group?.name;
   if (live && group !== undefined && ofTemplate.length > 0) {

@@ -52,11 +52,18 @@ const CREATION_MS = 2000;
 /** A longer list of deleted PVCs is summarized. */
 const NAMED_MAX = 20;
 
-/** `before` is the set whose members exist, if there is one. */
+interface Circumstances {
+  /** The set whose members exist, if there is one. */
+  readonly before: AnySet | undefined;
+  readonly facts: ClusterFacts;
+  /** The set is stalled, and has `whenScaled: Delete` once it is corrected. */
+  readonly isDeletedLater?: boolean;
+}
+
 export function forecastClaims(
   snapshot: Snapshot,
   recovered: RecoveredRollout,
-  { before, facts }: { before: AnySet | undefined; facts: ClusterFacts },
+  { before, facts, isDeletedLater }: Circumstances,
 ): ClaimForecast {
   const told = recovered.deletions.map((deletion) => {
     const { claim, cause } = deletion;
@@ -71,8 +78,11 @@ export function forecastClaims(
     ...(lost.length > NAMED_MAX ? [`${lost.length - NAMED_MAX} more PVCs are deleted`] : []),
   ].map((text) => asLoss('pvc-deleted', text));
   const spare = others.filter(({ hasData }) => !hasData).map(({ name }) => name);
-  const keptClaims = keptClaimsOf(snapshot, recovered, before);
+  const left = keptClaimsOf(snapshot, recovered, before);
+  const keptClaims = isDeletedLater ? [] : left;
+  const later = `the PVC ${truncatedListText(left)} remains during the stall, but whenScaled: Delete can remove it when the spec is corrected; to keep that data, first set whenScaled to Retain`;
   const warnings = [
+    ...(isDeletedLater && left.length > 0 ? [asWarning('pvc-deleted', later)] : []),
     ...terminatingClaimWarnings(held, 'its pod', facts.volumes),
     ...returnsToOldData({ ...snapshot, set: before ?? snapshot.set }, recovered),
   ];

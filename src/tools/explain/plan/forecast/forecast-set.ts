@@ -64,8 +64,10 @@ export function forecastSet(change: SetChange, read: ClusterFacts): SetForecast 
   const later = laterSet(stored, stall, facts);
   const { rollout, recovered } = rolloutOf(snapshot, { known: members, later, isQuick }, facts);
   const withHeld = recovered && withHeldClaims(recovered, stopsPods ? members : [], facts);
+  const isDeletedLater =
+    !!stall && stored.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
   const claims = withHeld
-    ? forecastClaims(snapshot, withHeld, { before: live, facts })
+    ? forecastClaims(snapshot, withHeld, { before: live, facts, isDeletedLater })
     : possibleLosses({ before: live, wanted }, facts);
   const lacking = podsLackingVolumes({ set: next, pods: snapshot.pods });
   const missing = (live ? missingClaimWarnings(live, read.claims) : []).map((text) =>

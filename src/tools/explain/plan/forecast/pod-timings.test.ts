@@ -45,3 +45,36 @@ test.each([
 ])("a member's time away in %s is no stop time", (_, history) => {
   expect(stopOf(history)).toBe('not observed');
 });
+
+/** The pod is an hour old, and its container has started two seconds after its creation. */
+function startOf(readyAfter: number, failures: { firstAfter: number; count: number }[] = []) {
+  const at = (seconds: number) => ago(3600 - seconds);
+  const pod = {
+    metadata: { name: 'db-0', uid: 'now', creationTimestamp: at(0) },
+    spec: { containers: [{ name: 'c', readinessProbe: { periodSeconds: 5 } }] },
+    status: {
+      phase: 'Running',
+      conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: at(readyAfter) }],
+      containerStatuses: [{ restartCount: 0, state: { running: { startedAt: at(2) } } }],
+    },
+  };
+  const events = failures.map(({ firstAfter, count }) => ({
+    metadata: {},
+    involvedObject: { kind: 'Pod', name: 'db-0', uid: 'now' },
+    reason: 'Unhealthy',
+    firstTimestamp: at(firstAfter),
+    lastTimestamp: at(readyAfter - 5),
+    count,
+  }));
+  const { startMs } = timingsOf([pod], GRACE_SECONDS, buildFacts({ events }));
+  return startMs && startMs / 1000;
+}
+
+test('the start time is that of the first readiness, and never that of a later recovery', () => {
+  expect(startOf(8)).toBe(8);
+  expect(startOf(90, [{ firstAfter: 4, count: 17 }])).toBe(90);
+  expect(startOf(1400)).toBeUndefined();
+  expect(startOf(1400, [{ firstAfter: 1380, count: 4 }])).toBeUndefined();
+  // The kubelet counts the first failure and the later ones in one event.
+  expect(startOf(1400, [{ firstAfter: 4, count: 5 }])).toBeUndefined();
+});

@@ -13,8 +13,14 @@ const RECREATION_MS = 5000;
 /** Events are kept for an hour, so all of them are known for a revision that is younger. */
 const KNOWN_EVENTS_MS = 55 * 60_000;
 
+const SCHEDULING_MS_MAX = 60_000;
+/** Times in the API are whole seconds, and the kubelet reports a status a little late. */
+const REPORT_MS = 5000;
+/** The kubelet reports only about this many failures of a probe in quick succession. */
+const FAILURES_REPORTED = 20;
+
 export interface PodTimings {
-  /** Undefined if no pod was ever ready. */
+  /** Undefined if no pod shows how long it took. */
   readonly startMs: number | undefined;
   readonly stopMs: number;
   /** If false, no stop was observed and `stopMs` is the upper limit. */
@@ -33,7 +39,14 @@ export function timingsOf(
   const starts = pods.filter(isSinceItsStart(facts)).flatMap((pod) => {
     const createdMs = parseTime(pod.metadata.creationTimestamp);
     const readyMs = readySinceMs(pod);
-    return createdMs === undefined || readyMs === undefined ? [] : [readyMs - createdMs];
+    if (createdMs === undefined || readyMs === undefined) return [];
+    // A long wait for a node has another cause, which the next pod need not meet.
+    const scheduledMs = parseTime(
+      findCondition(pod.status?.conditions, 'PodScheduled')?.lastTransitionTime,
+    );
+    const fromMs =
+      scheduledMs && scheduledMs - createdMs > SCHEDULING_MS_MAX ? scheduledMs : createdMs;
+    return isFirstReadiness(pod, readyMs, facts) ? readyMs - fromMs : [];
   });
   const stops = pods
     .flatMap((pod) => stopBefore(pod, facts) ?? [])
@@ -57,6 +70,36 @@ const isSinceItsStart =
     const hasRestarted = status?.containerStatuses?.some(({ restartCount }) => restartCount > 0);
     return !hasRestarted && (backMs ?? 0) <= (parseTime(metadata.creationTimestamp) ?? 0);
   };
+
+/**
+ * A pod that has failed a probe at any later time is ready only since then. So the time counts if
+ * the first probes explain it, or if events show that they failed all along.
+ */
+function isFirstReadiness(pod: Pod, readyMs: number, { events }: ClusterFacts): boolean {
+  const starts = (pod.status?.containerStatuses ?? []).map(
+    ({ state }) => parseTime(state?.running?.startedAt) ?? readyMs,
+  );
+  const startedMs = Math.min(readyMs, Math.max(...starts, starts.length > 0 ? 0 : readyMs));
+  const probes = (pod.spec?.containers ?? []).flatMap((one) =>
+    [one.startupProbe ?? [], one.readinessProbe ?? []].flat(),
+  );
+  const periodMs = secondsToMs(
+    Math.max(1, ...probes.map(({ periodSeconds = 10 }) => periodSeconds)),
+  );
+  const delayMs = secondsToMs(
+    Math.max(0, ...probes.map(({ initialDelaySeconds = 0 }) => initialDelaySeconds)),
+  );
+  const firstProbesMs = startedMs + delayMs + 2 * periodMs + REPORT_MS;
+  if (readyMs <= firstProbesMs) return true;
+  const failures = eventsAbout(events, `Pod/${nameOf(pod)}`).filter(
+    ({ reason, involvedObject: { uid } }) => reason === 'Unhealthy' && uid === pod.metadata.uid,
+  );
+  const count = failures.reduce((sum, event) => sum + (event.series?.count ?? event.count ?? 1), 0);
+  const expected = Math.min((readyMs - startedMs - delayMs) / periodMs / 2, FAILURES_REPORTED);
+  const isEarly = (event: Event) =>
+    (parseTime(event.firstTimestamp) ?? timeOf(event)) <= firstProbesMs;
+  return failures.some(isEarly) && count >= expected;
+}
 
 /**
  * The time from the `Killing` event of the pod's predecessor to the pod's creation. Undefined if

@@ -1,8 +1,10 @@
 // Explains a custom resource from the conditions that its operator reports.
 import type { Condition } from '../../../../core/api/generated/types.ts';
 import { isControlledBy, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { kubectl } from '../command.ts';
 import type { ClusterFacts } from '../facts.ts';
+import { explainCutOff } from '../network/cut-off-members.ts';
 import { buildExplanation, makeReason, type DerivedExplanation, type Reason } from '../reason.ts';
 import { explainDeletion } from './explain-controller.ts';
 
@@ -34,6 +36,10 @@ export function explainCustom(object: KubernetesObject, facts: ClusterFacts): De
       ...explainDeletion(object),
       ...(isUnseen || (!status && sets.length === 0) ? [unseen(object)] : []),
       ...(main && !isReady ? [notReady(object, main, facts)] : []),
+      // A set with an unready member names such a policy itself.
+      ...(main && !isReady
+        ? sets.filter(isWhole).flatMap((set) => explainCutOff(set, facts) ?? [])
+        : []),
     ],
     works: isReady || sets.some((set) => (set.status?.readyReplicas ?? 0) > 0),
     notes: conditions
@@ -46,6 +52,8 @@ export function explainCustom(object: KubernetesObject, facts: ClusterFacts): De
       .map(({ type, reason, message }) => `not ${type}: ${message || reason}`),
   });
 }
+
+const isWhole = ({ status }: AnySet) => (status?.readyReplicas ?? 0) >= (status?.replicas ?? 0);
 
 function unseen(object: KubernetesObject): Reason {
   return makeReason('NotObserved', {

@@ -121,7 +121,7 @@ function coversTarget(rule: PolicyRule, port: ServicePort, pod: Pod): boolean {
  * Whether the peer certainly matches no client. A peer with a namespace selector or an IP block may
  * match clients that we cannot see.
  */
-function isNobody(peer: NetworkPolicyPeer, pods: readonly Pod[]): boolean {
+export function isNobody(peer: NetworkPolicyPeer, pods: readonly Pod[]): boolean {
   if (peer.namespaceSelector || !peer.podSelector) return false;
   const selector = selectorFromObject(peer.podSelector);
   return !pods.some((pod) => matches(selector, pod.metadata.labels));

@@ -3,7 +3,7 @@ import type { StatefulSet } from '../../../../core/api/generated/types.ts';
 import { concernText } from '../../../../core/base/pure/warning.ts';
 import { buildFacts } from '../facts.fixture.ts';
 import { build, CRASHED, podNamed } from '../objects.fixture.ts';
-import { notesOnSetService } from './explain-set-service.ts';
+import { explainSetService, notesOnSetService } from './explain-set-service.ts';
 
 test('a missing governing Service is named beside other reasons, once a member runs', () => {
   const labels = { app: 'db' };
@@ -17,4 +17,12 @@ test('a missing governing Service is named beside other reasons, once a member r
   expect(notesFor('Running', [])).toEqual([expect.stringContaining('Service db does not exist')]);
   expect(notesFor('Running', ['db'])).toEqual([]);
   expect(notesFor('Pending', [])).toEqual([]);
+});
+
+test('a set without members needs no Service', () => {
+  const reasonFor = (replicas: number) => {
+    const spec = { replicas, serviceName: 'db', selector: {}, template: {} };
+    return explainSetService(build('StatefulSet', 'db', { spec }), buildFacts({ services: [] }), true)?.reason;
+  };
+  expect([reasonFor(1), reasonFor(0)]).toEqual(['ServiceMissing', undefined]);
 });

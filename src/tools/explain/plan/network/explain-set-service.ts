@@ -33,6 +33,7 @@ export function explainSetService(
   if (wanted === '' || !services || services.some((service) => nameOf(service) === wanted)) {
     return undefined;
   }
+  if (set.spec?.replicas === 0) return undefined;
   const own = services.find((service) => selects(service, set));
   if (!own && !isQuiet) return undefined;
   const missing = makeReason('ServiceMissing', {

@@ -4,11 +4,12 @@ import type {
   ContainerStatus,
   Pod,
 } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { latestSignOf } from '../../../catalog/plan/log-signs.ts';
 import { kubectl, logsCommand } from '../command.ts';
-import { logKey, newestWarning, type ClusterFacts } from '../facts.ts';
+import { findNamed, logKey, newestWarning, type ClusterFacts } from '../facts.ts';
 import { missesClusterDns } from '../network/failed-lookups.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { explainFullClaims, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
@@ -36,6 +37,10 @@ const NEVER_RAN = ['StartError', 'ContainerCannotRun'];
 export function explainCrash(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Reason {
   const { name, state, lastState, restartCount } = status;
   const ended = state?.terminated ?? lastState?.terminated;
+  if (ended && hasEndedWithNode(pod, ended, facts)) {
+    const message = `container ${name} has stopped together with its node, and starts again`;
+    return makeReason('ContainerResumes', { message, opensAt: nextStart(status), byItself: true });
+  }
   const often = restartCount === 1 ? 'once' : `${restartCount} times`;
   const times = restartCount > 0 ? `, restarted ${often}` : '';
   const isNeverRan = NEVER_RAN.includes(ended?.reason ?? '');
@@ -62,6 +67,21 @@ const NODE_LIMITS = ['OneUserOnly', 'FolderNotWritable'];
  */
 export const wasLostWithNode = ({ reason = '' }: ContainerStateTerminated) =>
   reason.endsWith('Unknown');
+
+/** How long a node that has returned may take to start its containers again. */
+const RESUMING_MS_MAX = 120_000;
+
+/** Whether the container has not run since its node returned, as after `ordinal down` and `up`. */
+function hasEndedWithNode(pod: Pod, ended: ContainerStateTerminated, facts: ClusterFacts): boolean {
+  const ready = findCondition(
+    findNamed(facts.nodes, pod.spec?.nodeName ?? '')?.status?.conditions,
+    'Ready',
+  );
+  const backMs = ready?.status === 'True' ? parseTime(ready.lastTransitionTime) : undefined;
+  if (backMs === undefined || (pod.spec?.restartPolicy ?? 'Always') !== 'Always') return false;
+  const isOlder = (parseTime(ended.startedAt) ?? Infinity) < backMs;
+  return facts.nowMs - backMs < RESUMING_MS_MAX && (isOlder || wasLostWithNode(ended));
+}
 
 /**
  * The thresholds at which a running container counts as crash-looping. It runs between two crashes,

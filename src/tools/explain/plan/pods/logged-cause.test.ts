@@ -130,3 +130,11 @@ test.for([
 ] as const)('a full volume of %s comes with what fills it', ([image, expected]) => {
   expect(adviceFor('write /data/a: No space left on device', { image })).toMatch(expected);
 });
+
+test('a tag that has moved to another major version gets the version to pin', () => {
+  const log = `FATAL:  database files are incompatible with server
+DETAIL:  The data directory was initialized by PostgreSQL version 16, which is not compatible with this version 18.1.`;
+  expect(adviceFor(log, { image: 'postgres:latest' })).toContain('Set the image to postgres:16.');
+  expect(adviceFor(log, { image: 'postgres:alpine' })).toContain('to postgres:16-alpine.');
+  expect(adviceFor(log, { image: 'postgres:18' })).not.toContain('has moved');
+});

@@ -1,6 +1,9 @@
 // Finds the cause of a crash in a container's log. The latest line that shows a cause decides.
-import type { Pod } from '../../../../core/api/generated/types.ts';
+import type { Container, Pod } from '../../../../core/api/generated/types.ts';
+import { databaseOf } from '../../../catalog/plan/catalog.ts';
+import { parseImage } from '../../../catalog/plan/image.ts';
 import { causeInLine, type LoggedCause } from '../../../catalog/plan/log-signs.ts';
+import { floatingTagOf } from '../../../catalog/plan/versions.ts';
 import { NO_SPACE } from '../volumes/explain-full-volume.ts';
 import { containerOf } from './failed-probe.ts';
 import { refusalInLine } from './refusal-in-log.ts';
@@ -38,7 +41,20 @@ export function loggedCause(
     const refusal = refusalInLine(lines, index);
     const ofPath = refusal && container && remedyForRefusal(refusal, pod, container);
     const found = ofPath && !ofPath.isGeneral ? ofPath : (causeInLine(lines, index) ?? ofPath);
-    if (found) return { ...found, line };
+    const pin = found?.cause === 'version' ? adviceToPin(container, log) : undefined;
+    if (found) return { ...found, ...(pin && { advice: pin }), line };
   }
   return undefined;
+}
+
+/** The template has not changed, so there is no earlier image to go back to. */
+function adviceToPin(container: Container | undefined, log: string): string | undefined {
+  const { image = '' } = container ?? {};
+  const versions = container && databaseOf(container)?.versions;
+  if (!versions || parseImage(image).hasDigest || !floatingTagOf(image, versions)) return undefined;
+  const version = versions.ofData?.exec(log)?.[1];
+  const variant = /alpine|bookworm|trixie/.exec(parseImage(image).tag)?.[0];
+  const tagged = `${image.replace(/:[^:/]*$/, '')}:${version}${variant ? `-${variant}` : ''}`;
+  const pinned = version ? tagged : 'the version that has written the data';
+  return `The tag of ${image} has moved to a version that cannot open the data. Set the image to ${pinned}.`;
 }

@@ -24,10 +24,12 @@ import { plan } from '../../../../statefulset/controller/plan/plan.ts';
 import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/snapshot.ts';
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
+import { explainLeftoverRecords } from '../databases/leftover-records.ts';
 import { explainStrandedReplicas } from '../databases/stranded-replicas.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { withHelmRemedies } from '../helm-remedies.ts';
 import { explainDividedSet } from '../kinds/explain-divided.ts';
+import { explainCutOff } from '../network/cut-off-members.ts';
 import { explainPeerDnsWait } from '../network/explain-peers.ts';
 import { explainSetService, notesOnSetService } from '../network/explain-set-service.ts';
 import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
@@ -68,7 +70,7 @@ import { undoStep } from './undo-step.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
-  const explained = withDangers(set, facts, explainMembers(set, facts));
+  const explained = withDangers(set, facts, withCutOff(set, facts, explainMembers(set, facts)));
   const notes = [
     ...(explained.notes ?? []),
     ...notesOnData(set, facts),
@@ -85,10 +87,22 @@ function withDangers(set: AnySet, facts: ClusterFacts, explained: ExplainedSet):
     explainRival(set, facts) ?? [],
     explainNextStart(set, facts),
     explainStrandedReplicas(set, facts),
+    explainLeftoverRecords(set, facts),
   ].flat();
   if (reasons.length === 0) return explained;
   const severity = explained.severity === 'down' ? 'down' : 'degraded';
   return { ...explained, severity, waits: [...reasons, ...explained.waits], isSettled: false };
+}
+
+/** It follows the reasons of the last member that runs and is not ready. */
+function withCutOff(set: AnySet, facts: ClusterFacts, explained: ExplainedSet): ExplainedSet {
+  const last = explained.members.findLast(({ state }) => state === 'not ready');
+  const cause = last && explainCutOff(set, facts);
+  if (!cause) return explained;
+  const members = explained.members.map((member) =>
+    member === last ? { ...member, waits: [...member.waits, cause] } : member,
+  );
+  return { ...explained, members };
 }
 
 function withHeldFields(set: AnySet, facts: ClusterFacts, explained: ExplainedSet): ExplainedSet {

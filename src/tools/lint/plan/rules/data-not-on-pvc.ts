@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { unmountedText } from '../../../../core/api/ordinal/unmounted-templates.ts';
 import {
+  isGuessOfLatest,
   directoriesOffPvc,
   locateVolume,
   outlivesPod,
@@ -22,16 +23,21 @@ import { allContainers, type Workload } from '../../../catalog/plan/data/workloa
 import { ephemeralStorageOf } from '../../../catalog/plan/ephemeral-resources.ts';
 import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
 import type { Application } from '../application.ts';
-import type { Rule } from '../change.ts';
+import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
 
-export const dataNotOnPvc: Rule = ({ before, after, live }) => [
+export const dataNotOnPvc: Rule = (change) => lostData(change, false);
+
+/** For workloads that are not about to be applied, but run in a cluster. */
+export const runningDataNotOnPvc: Rule = (change) => lostData(change, true);
+
+const lostData = ({ before, after, live }: Change, isOfCluster: boolean): Problem[] => [
   ...[...after.workloads].flatMap(([identity, workload]) => {
     const old = before.workloads.get(identity);
     const lostNow = old && losesDirectory(old, workload, before);
     const isOfPresentPods = !!old && !editsMounts(old, workload);
-    const outside = lostWithPod(workload, after);
+    const outside = lostWithPod(workload, after, { hasRun: isOfCluster });
     const standing = outside ? { ...outside, isOfPresentPods } : unmounted(workload);
     if (lostNow) return { ...lostInUpgrade(lostNow, workload, standing), isOfPresentPods };
     if (!old) return standing ?? [];
@@ -99,9 +105,8 @@ function lostWithPod(
   application: Application,
   { hasRun = false } = {},
 ): Problem | undefined {
-  // A server that has run with its PVC at the path of an older version probably is that version.
   const isLost = (directory: Directory) =>
-    !outlivesPod(directory) && !(hasRun && directory.ofLatest && directory.isGuess);
+    !outlivesPod(directory) && !(hasRun && isGuessOfLatest(directory));
   const problems = serversIn(workload, application).flatMap((server) => {
     const lost = directoriesOffPvc(server).find(isLost);
     return lost ? lostDirectory(lost, server) : [];

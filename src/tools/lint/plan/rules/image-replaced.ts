@@ -12,8 +12,7 @@ import type { Database, ImageFamily } from '../../../catalog/plan/database.ts';
 import {
   defaultDataDirectoryOf,
   imageFamilyOf,
-  isAlpine,
-  isDockerOfficial,
+  distributionOf,
 } from '../../../catalog/plan/families.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import type { Rule } from '../change.ts';
@@ -110,10 +109,12 @@ function placeOfFiles(
 
 function otherLibc({ old, next }: ContainerPair, { files }: Database): Danger | undefined {
   const images = [old.container.image, next.container.image];
-  const changes = images.every(isDockerOfficial) && isAlpine(images[0]) !== isAlpine(images[1]);
-  if (!changes || !files?.onOtherLibc) return undefined;
+  const [from, to] = images.map(distributionOf);
+  if (!from || !to || !files?.onOtherLibc) return undefined;
+  // A tag that names no release of Debian has whichever was current.
+  if (from.startsWith(to) || to.startsWith(from)) return undefined;
   return {
-    why: `Alpine has another C library than Debian. ${files.onOtherLibc}`,
+    why: `${to} has another C library than ${from}. ${files.onOtherLibc}`,
     isCertain: false,
   };
 }
