@@ -44,7 +44,7 @@ const NIGHTLY = [
   'test/e2e/nodes/{breakage,image-command,images,monitoring,nodes,pods,process-runtime}.test.ts',
   'test/e2e/package/{examples,operator-new}.test.ts',
   'test/e2e/sets/{cassandra,controller-image,controller-push,fencing,install,postgresql,several-clusters}.test.ts',
-  'test/e2e/tools/{check,later-fields,learn,move-release,plan-release,ui,ui-access,ui-answers}.test.ts',
+  'test/e2e/tools/{check,later-fields,learn,move-release,plan-release,ui,ui-access,ui-answers,ui-detours}.test.ts',
   'test/e2e/tools/ui-learn-{actions,detours}.test.ts',
   'test/e2e/volumes/{cloud-disks,data-folders,volume-crashes,volumes}.test.ts',
   'test/exhaustive/exhaustive.test.ts',

@@ -1,4 +1,5 @@
 // Ctrl-C, SIGTERM and SIGHUP let a command clean up. A second Ctrl-C or SIGTERM ends it at once.
+import { isatty } from 'node:tty';
 import { OrdinalError } from '../core/base/errors.ts';
 import { type Warn } from '../core/base/pure/warning.ts';
 import { tellDashboard } from '../core/shell/dashboard-channel.ts';
@@ -13,7 +14,13 @@ export function untilInterrupted(): AbortSignal {
   // A second SIGHUP does not end the process, because both the shell and the kernel may send one
   // when a terminal is closed.
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt).on('SIGHUP', interrupt);
+  if ([0, 1, 2].some(isatty)) process.once('SIGHUP', () => process.once('exit', hangUp));
   return controller.signal;
+}
+
+/** Node.js 20 crashes at its exit if it cannot restore the modes of a terminal that is gone. */
+function hangUp(): void {
+  process.removeAllListeners('SIGHUP').kill(process.pid, 'SIGHUP');
 }
 
 /** Prints a warning, and lets the command continue. */

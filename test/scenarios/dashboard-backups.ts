@@ -1,5 +1,5 @@
 // In a browser, a user backs up PostgreSQL to MinIO, gets a deleted row back, and cancels a backup
-// that hangs.
+// that hangs. The same works with restic.
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { expect } from 'vitest';
@@ -8,6 +8,7 @@ import { TestPage } from '../e2e/support/browser.ts';
 import { MEMBER, ROWS, STOCK_DATABASES } from '../rows/stock-databases.ts';
 import { StockSet } from '../rows/stock-set.ts';
 import { startMinio } from '../third-party/minio/minio-server.ts';
+import { resticStorage, resticVariables } from './restic-storage.ts';
 import type { Scenario } from './scenario.ts';
 
 const LOCATION = 's3://bucket/db';
@@ -48,6 +49,13 @@ export const dashboardBackupsScenario: Scenario = {
     );
     await db.create();
     const mark = await db.write();
+    const deleteRow = async () => {
+      await namespace.shell(
+        MEMBER,
+        'psql -h 127.0.0.1 -U postgres -c "delete from ledger where id = 7"',
+      );
+      expect(await db.count(mark)).toBe(ROWS - 1);
+    };
 
     const minio = await startMinio();
     const relay = await startRelay(minio.environment['AWS_ENDPOINT_URL'] ?? '');
@@ -70,11 +78,7 @@ export const dashboardBackupsScenario: Scenario = {
       await at.act(at.button('Back up'), / backup s3:/, { Destination: LOCATION });
       await at.endsJob(/has succeeded/);
 
-      await namespace.shell(
-        MEMBER,
-        'psql -h 127.0.0.1 -U postgres -c "delete from ledger where id = 7"',
-      );
-      expect(await db.count(mark)).toBe(ROWS - 1);
+      await deleteRow();
       await at.act(at.button('Restore in place'), / restore s3:.*--in-place/, { confirm: 'db' });
       await at.endsJob(/has succeeded .*Undo the restore/);
       expect(await db.count(mark)).toBe(ROWS);
@@ -92,6 +96,23 @@ export const dashboardBackupsScenario: Scenario = {
       );
       expect(await db.count(mark)).toBe(ROWS);
       expect(at.faults).toEqual([]);
+
+      const location = (await resticStorage(cluster)).locationOf(namespace.name);
+      const ofRestic = { ...env, AWS_ENDPOINT_URL: undefined, ...resticVariables([location]) };
+      const second = await startPage(['ui', '-n', namespace.name], {
+        env: ofRestic,
+        cwd: directory,
+      });
+      afterwards(() => second.stop());
+      const again = await TestPage.open(browser, second.link);
+      await again.go(`StatefulSet/${namespace.name}/db/backups`);
+      await again.act(again.button('Back up'), / backup restic:/, { Destination: location });
+      await again.endsJob(/has succeeded/);
+      await deleteRow();
+      await again.act(again.button('Restore in place'), / restore restic:/, { confirm: 'db' });
+      await again.endsJob(/has succeeded/);
+      expect(await db.count(mark)).toBe(ROWS);
+      expect(again.faults).toEqual([]);
     } finally {
       await browser.close();
       await ui.stop();

@@ -8,6 +8,7 @@ import { operationContextOf } from '../../src/core/volume-copy/operation-context
 import { memberOf } from '../../src/core/volume-copy/plan/member.ts';
 import { readNextPodFacts } from '../../src/tools/stops/read-next-pod.ts';
 import { manifestsOf, SOUND_SETS } from '../sound/sound-sets.ts';
+import { paste, untilWhy } from './advice/user.ts';
 import { TIMEOUT } from './backups.ts';
 import { Api } from './cluster.ts';
 import { moreRows, placedExample, primaryOf, writerPod } from './postgresql.ts';
@@ -154,14 +155,14 @@ async function letFirstMemberLag(namespace: TestNamespace): Promise<void> {
   await namespace.until('the other member leads', async () => {
     if ((await primaryOf(namespace)) === 'postgresql-1') return true;
     const switchover = 'patronictl -c /config/patroni.yaml switchover --force';
-    await namespace.shell('postgresql-0', switchover).catch(() => {});
+    await namespace.shell('postgresql-0', switchover, 'postgresql').catch(() => {});
     return false;
   });
   await namespace.until('the first member follows', async () =>
     (await record()).includes('postgresql-0'),
   );
   const receiver = "psql -h /tmp -U postgres -Atc 'select pid from pg_stat_wal_receiver'";
-  await namespace.shell('postgresql-0', `kill -STOP "$(${receiver})"`);
+  await namespace.shell('postgresql-0', `kill -STOP "$(${receiver})"`, 'postgresql');
   await namespace.until('it is struck from the record', async () => {
     return !(await record()).includes('postgresql-0');
   });
@@ -186,11 +187,27 @@ async function movePatroni(here: TestNamespace, there: TestNamespace, move: Move
     const rows = await to.shell(
       await primaryOf(to),
       "psql -h /tmp -U postgres -Atc 'select id from ledger'",
+      'postgresql',
     );
     expect(acknowledged.filter((id) => !rows.split('\n').includes(id))).toEqual([]);
     process.stdout.write(`ok Patroni has all ${acknowledged.length} acknowledged rows\n`);
     await from.kubectl('delete', 'pod/writer');
   }
+}
+
+/** After a reinstallation, Patroni's records say that the database exists. */
+async function reinstallPatroni(stage: Stage): Promise<void> {
+  const { namespace } = stage;
+  await namespace.kubectl('delete', 'sts/postgresql', '--cascade=foreground');
+  await namespace.kubectl('delete', 'pvc/data-postgresql-0', 'pvc/data-postgresql-1');
+  await namespace.apply(twoMembersOf(placedExample(namespace).objects));
+  const isMeant = ({ reason }: { reason: string }) => reason === 'RecordsOutlivedData';
+  const { reasons } = await untilWhy(stage, 'sts/postgresql', [
+    'why names the records',
+    (answer) => answer.reasons.some(isMeant),
+  ]);
+  await paste(stage, reasons.find(isMeant)?.opens.at(-1)?.commands ?? []);
+  await namespace.kubectl('rollout', 'status', 'sts/postgresql', '--timeout=3m');
 }
 
 /** The example as a StatefulSet, whose primary soon notices a standby that does not answer. */
@@ -206,7 +223,8 @@ function twoMembersOf(objects: readonly { kind: string; spec?: unknown }[]) {
   });
 }
 
-async function moveDatabases({ namespace, directory, secondCluster }: Stage): Promise<void> {
+async function moveDatabases(stage: Stage): Promise<void> {
+  const { namespace, directory, secondCluster } = stage;
   const second = await secondCluster();
   await second.loadImages(IMAGES);
   const there = new TestNamespace(second, namespace.name, namespace);
@@ -220,6 +238,7 @@ async function moveDatabases({ namespace, directory, secondCluster }: Stage): Pr
   try {
     await moveRedis(namespace, there, move);
     await movePatroni(namespace, there, move);
+    await reinstallPatroni(stage);
   } finally {
     await there.delete();
   }

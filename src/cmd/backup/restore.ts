@@ -28,6 +28,7 @@ import { userConfirmation } from '../confirm.ts';
 import { errorText } from '../error-text.ts';
 import { tableText, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
+import { withLiveData, type LiveData } from './live-data.ts';
 import { backupReadOptionsOf, type SourceOptions } from './source-options.ts';
 
 export interface RestoreCommandOptions
@@ -73,11 +74,14 @@ export async function restoreFrom(
       ? `The replaced data is kept. To undo this restore, run:\n  ${replaced.undo.join('\n  ')}\n`
       : '';
   const confirm = userConfirmation(wanted.signal);
+  let data: LiveData | undefined = extent.of === 'missing' ? undefined : 'present';
   const { decision, result } = await decideAndRestore(cluster, {
     ...wanted,
     onReplaced,
+    onData: (state) => (data &&= state),
     confirm,
-  }).catch((error: unknown) => {
+  }).catch((cause: unknown) => {
+    const error = withLiveData(cause, data);
     if (!replaced) throw error;
     // The undo command is what the user needs next, so it comes last.
     process.stderr.write(errorText(error) + undoText());

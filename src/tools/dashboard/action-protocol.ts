@@ -11,8 +11,8 @@ export interface DashboardAction {
   readonly options?: RestoreChoices;
   /** The user has confirmed these losses and doubts. */
   readonly confirmed?: readonly string[];
-  /** The commands and the plan of the preview. The action is refused if they have changed. */
-  readonly shown?: Pick<ActionPreview, 'commands' | 'plan'>;
+  /** The preview that the user has read. The action is refused if it has changed. */
+  readonly shown?: Pick<ActionPreview, 'commands' | 'note' | 'plan' | 'diff'>;
 }
 
 export type ActionType =
@@ -84,6 +84,8 @@ export interface JobView {
   readonly title: string;
   /** The set that the job reads or writes. */
   readonly subject: Ref | undefined;
+  /** Where a backup is stored. */
+  readonly location?: string;
   readonly state: 'running' | 'cancelling' | 'succeeded' | 'failed' | 'cancelled';
   readonly startedMs: number;
   /** The transfer that is under way, if any. */

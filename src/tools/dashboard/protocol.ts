@@ -245,6 +245,8 @@ export interface VolumeRow extends Ref, ClaimView {
   readonly canDelete: boolean;
   /** Describes the volume's current or former users. */
   readonly whose: string;
+  /** Of a released PersistentVolume, the namespace of its PVC. */
+  readonly formerNamespace?: string | undefined;
   readonly set: Ref | undefined;
   readonly createdMs: number | undefined;
 }
@@ -316,9 +318,13 @@ export interface LogLine {
   readonly pod: string;
   readonly container: string;
   readonly text: string;
+  /** It is the first line of a pod that replaces one of the same name. */
+  readonly isOfNewPod?: true;
 }
 
 export interface LogBatch {
+  /** The log of a container has not been opened yet. */
+  readonly isLoading: boolean;
   /** Tells the page to discard the lines that it has. */
   readonly isFirst: boolean;
   readonly lines: readonly LogLine[];

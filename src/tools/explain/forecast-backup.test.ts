@@ -7,8 +7,8 @@ function notesFor(to: string, volumes: object[]) {
   const spec = { template: { spec: { containers: [{ name: 'c' }], volumes } } };
   const stored = [{ ...build('Deployment', 'wiki', { spec }), apiVersion: 'apps/v1' }];
   const fields = [{ field: 'spec.template.spec.containers[c].image', from: 'wiki:1.9', to }];
-  const forecasts = [{ object: 'Deployment/wiki', namespace: 'shop', fields }];
-  return withBackupAdvice(forecasts, { stored, write: writeStep })[0].notes;
+  const forecasts = [{ object: 'Deployment/wiki', namespace: 'shop', fields, notes: [] }];
+  return withBackupAdvice(forecasts, { stored, write: writeStep })[0]?.notes;
 }
 
 test('only a new major version of an application with data gets the backup to take', () => {
@@ -16,6 +16,6 @@ test('only a new major version of an application with data gets the backup to ta
   expect(notesFor('wiki:2.0', volumes)).toEqual([
     expect.stringContaining('backup ./backups deployment/wiki -n shop'),
   ]);
-  expect(notesFor('wiki:1.10', volumes)).toBeUndefined();
-  expect(notesFor('wiki:2.0', [])).toBeUndefined();
+  expect(notesFor('wiki:1.10', volumes)).toEqual([]);
+  expect(notesFor('wiki:2.0', [])).toEqual([]);
 });

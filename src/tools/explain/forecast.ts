@@ -220,6 +220,7 @@ async function forecastOne(manifest: KubernetesObject, target: Target): Promise<
   const request = { ...target, path, nowMs: clock.now(), isOfHelm: given !== undefined };
   const attempt = await tryApply(placed, request);
   const { refusal, untried } = attempt;
+  if (attempt.isUndecodable && refusal) return { change: 'refused', fields: [], refusal };
   const live = withoutNullFields(attempt.live);
   const wanted = withoutNullFields(attempt.wanted);
   const changes = live ? effectiveChanges(live, wanted) : [];

@@ -42,6 +42,8 @@ export interface ApplyAttempt {
   readonly refusal: string | undefined;
   /** Why the server could not be asked. */
   readonly untried: string | undefined;
+  /** A value has the wrong type, so `wanted` lacks the defaults, and cannot be compared. */
+  readonly isUndecodable?: true;
 }
 
 interface Target {
@@ -136,7 +138,7 @@ async function tryOnce(manifest: KubernetesObject, target: Target): Promise<Appl
     const undecodable = undecodableField(merged, error);
     if (undecodable !== undefined) {
       const wanted = merged as unknown as KubernetesObject;
-      return { live, wanted, refusal: undecodable, untried: undefined };
+      return { live, wanted, refusal: undecodable, untried: undefined, isUndecodable: true };
     }
     const wanted = withDefaults(merged, target.nowMs);
     const untried =

@@ -13,7 +13,12 @@ import { plainKubectl, type Command } from '../explain/plan/command.ts';
 import type { ClusterEvent } from '../explain/plan/events/cluster-event.ts';
 import { why } from '../explain/why.ts';
 import type { LessonJournal } from './journal.ts';
-import { NAMESPACE as namespace, NOTE_FILE, type LessonObjects } from './lesson-objects.ts';
+import {
+  NAMESPACE as namespace,
+  NOTE_FILE,
+  workloadIn,
+  type LessonObjects,
+} from './lesson-objects.ts';
 import { LARGER_SIZE, type ManifestName } from './manifests.ts';
 
 export interface LessonCommand extends Command {
@@ -45,6 +50,12 @@ export class ExperimentOperations {
   async apply(file: ManifestName): Promise<void> {
     this.#kubectl('apply', '-f', file);
     await this.#stage.apply(file);
+  }
+
+  /** Applies a manifest, and waits for its workload. */
+  async start(file: ManifestName): Promise<void> {
+    await this.apply(file);
+    await this.rollout(workloadIn(file));
   }
 
   /** Waits for the rollout of `target`, such as `statefulset/db`, and returns its pods. */
@@ -143,6 +154,7 @@ export class ExperimentOperations {
    * Deployment's only pod.
    */
   async write(where: string, text: string): Promise<void> {
+    await this.#stage.assertOwnVolume(await this.#podOf(where));
     const { isDone, said } = await this.#exec(where, ['sh', '-c', `echo ${text} >${NOTE_FILE}`]);
     if (!isDone) throw new Error(`${where} could not write its note: ${said}`);
   }
@@ -253,9 +265,13 @@ export class ExperimentOperations {
 
   async #exec(where: string, command: readonly string[]) {
     this.#kubectl('exec', where, '--', ...command);
+    return this.#stage.exec(nameOf(await this.#podOf(where)), command);
+  }
+
+  async #podOf(where: string): Promise<Pod> {
     const [, app] = where.split('/');
     const [only] = app === undefined ? [] : await this.#stage.pods(app);
-    return this.#stage.exec(only ? nameOf(only) : where, command);
+    return only ?? (await this.pod(where));
   }
 
   #kubectl(...args: readonly string[]): void {

@@ -6,7 +6,7 @@ import type {
   StatefulSet,
 } from '../../core/api/generated/types.ts';
 import { parseOneObject } from '../../core/api/meta/object-arguments.ts';
-import { isTerminating, nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { isTerminating, nameOf, uidOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
@@ -156,12 +156,24 @@ export class LessonObjects {
     return { isDone: exitCode === 0, said: `${stdout.toString()}${stderr.toString()}`.trim() };
   }
 
-  /** Applies a manifest, and waits for its workload, which comes last. */
-  async start(file: ManifestName): Promise<void> {
-    await this.apply(file);
-    await this.settled(targetOf(objectsIn(file).at(-1)!));
+  /** A PersistentVolume of the learner's may be a folder with files of their own. */
+  async assertOwnVolume({ metadata, spec }: Pod): Promise<void> {
+    const { emptyDir, persistentVolumeClaim: use } = spec?.volumes?.find(isData) ?? {};
+    const claim =
+      use &&
+      (await this.cluster.client
+        .resource(persistentVolumeClaims)
+        .get({ namespace, name: use.claimName }));
+    if (emptyDir || (claim && claim.spec?.volumeName === `pvc-${uidOf(claim)}`)) return;
+    const message = `${metadata.name} has a volume that the experiment has not created, so nothing is written to it`;
+    throw new OrdinalError('ORD_LESSON_STUCK', message, { action: 'run the experiment again' });
   }
 }
+
+const isData = ({ name }: { name: string }) => name === 'data';
+
+/** The workload comes last in its manifest. */
+export const workloadIn = (file: ManifestName) => targetOf(objectsIn(file).at(-1)!).toLowerCase();
 
 const targetOf = (object: KubernetesObject) => `${object.kind}/${nameOf(object)}`;
 

@@ -64,7 +64,7 @@ export async function startLesson(
         const stage = new LessonObjects(cluster, clock, AbortSignal.any([signal, cancelled]));
         const bench = new ExperimentOperations(stage, journal, report);
         await emptyCluster(stage, initial);
-        if (experiment.needs) await stage.start(experiment.needs);
+        if (experiment.needs) await bench.start(experiment.needs);
         await bench.catchUp();
         journal.listen((clusterEvent) => report({ type: 'happening', happening: clusterEvent }));
         const verdicts = await experiment.perform(bench).finally(() => journal.listen(undefined));

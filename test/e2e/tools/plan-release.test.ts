@@ -1,4 +1,6 @@
 // `ordinal plan --release` agrees with the real Helm 4, which applies a release on the server.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { expect, test, type TestContext } from 'vitest';
 import { startControlPlane } from '../../../src/testing.ts';
 import { createChartFixture } from '../../../src/tools/lint/render/charts.fixture.ts';
@@ -55,6 +57,15 @@ async function installed(context: TestContext, ...values: string[]) {
   return {
     run,
     helm,
+    /** Kills Helm while it waits for a pod, which no node runs. */
+    async killed(...args: string[]) {
+      const words = ['upgrade', '--install', 'db', path, '--wait', '--set=image=redis:7', ...args];
+      const child = spawn('helm', words, { env: { ...process.env, ...env }, stdio: 'ignore' });
+      const sets = async () => (await run('get', 'sts', '-o=yaml', ...args)).stdout;
+      await expect.poll(sets, { timeout: 60_000 }).toContain('redis:7');
+      child.kill('SIGKILL');
+      await once(child, 'exit');
+    },
     plan: (...args: string[]) => run('plan', '--release', 'db', '--chart', path, ...args),
     upgrade: (...args: string[]) =>
       helm('upgrade', 'db', path, '--reset-then-reuse-values', ...args),
@@ -100,3 +111,23 @@ test('a converted release is forecast with its conversion', async (context) => {
   expect(stdout).toMatch(/^ordinalset\/db in default will be changed/);
   expect(stdout).not.toMatch(/statefulset|adopt/);
 });
+
+test.for(['upgrade', 'install'])(
+  'the advice for a pending %s lets Helm go on',
+  async (operation, context) => {
+    const { run, helm, killed, plan, upgrade } = await installed(context);
+    const place = ['-n', operation === 'install' ? 'kube-public' : 'default'];
+    const uid = async () =>
+      JSON.parse((await run('get', 'sts/db', '-o=json', ...place)).stdout).metadata.uid;
+    await killed(...place);
+    const before = await uid();
+    const { code, stderr } = await plan(...place);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`pending-${operation} since`)]);
+    const [, advice = ''] = /`helm (rollback [^`]+)`/.exec(stderr) ?? [];
+    expect((await run('why', ...place)).stdout).toContain(`helm ${advice}`);
+    expect(await helm(...advice.split(' '))).toMatchObject({ code: 0 });
+    expect((await plan(...place)).code).not.toBe(1);
+    expect(await upgrade(...place)).toMatchObject({ code: 0 });
+    expect(await uid()).toBe(before);
+  },
+);

@@ -302,7 +302,7 @@ describeUnless(noPods ?? noBrowser, 'the dashboard and the commands', () => {
     await at.button('Undo the restore').waitFor({ timeout: 2 * PATIENCE.timeout });
     expect(await note()).toBe('kept\n');
     await at.act(at.button('Undo the restore'), / restore .*--in-place/, { confirm: 'web' });
-    await at.endsJob(/Undo of the restore of web has succeeded/);
+    await at.endsJob(/Restore of the replaced data of web has succeeded/);
     await at.endsJob(/in place has succeeded/);
     expect(await note()).toBe('later\n');
   }, 300_000);

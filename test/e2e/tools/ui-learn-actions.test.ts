@@ -2,7 +2,7 @@
 // in a terminal, the next experiment must have its usual result.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -210,6 +210,7 @@ const IN_TERMINAL = [
   'kubectl taint node ordinal-0 mine=true:NoExecute',
   'kubectl annotate storageclass --all storageclass.kubernetes.io/is-default-class-',
   'kubectl delete service/db',
+  'kubectl label namespace default pod-security.kubernetes.io/enforce=restricted',
 ];
 
 describeUnless(noPods ?? noKubectl, 'the next experiment has its usual result', () => {
@@ -237,6 +238,19 @@ describeUnless(noPods ?? noKubectl, 'the next experiment has its usual result', 
   test.for(rows)('after the action %s', { timeout: 600_000 }, async ([, act]) => {
     await act();
     await expectUsualResult();
+  });
+
+  test("a learner's PersistentVolume keeps its files, and another namespace is removed", async () => {
+    writeFileSync(join(backups, 'note'), 'mine');
+    const volume = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: mine}, spec: {
+      storageClassName: local, capacity: {storage: 16Mi}, accessModes: [ReadWriteOnce],
+      persistentVolumeReclaimPolicy: Recycle, hostPath: {path: ${backups}}}}`;
+    await inTerminal(`kubectl create namespace copy && kubectl apply -n copy -f shop.yaml`);
+    await inTerminal(`echo '---\n${volume}' | kubectl apply -f -`);
+    await expectUsualResult();
+    expect(readFileSync(join(backups, 'note'), 'utf8')).toBe('mine');
+    await expect(inTerminal('kubectl get namespace/copy')).rejects.toThrow('NotFound');
+    await expect(inTerminal('kubectl get pv/mine')).rejects.toThrow('NotFound');
   });
 
   test.for(IN_TERMINAL)('after %s', async (command) => {

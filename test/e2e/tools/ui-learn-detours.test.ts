@@ -108,6 +108,14 @@ describeUnless(noBrowser, 'the page of the lesson, beside the straight path', ()
     await guess('all-at-once', 'right');
     await at.sees('Right. The answer: None.');
     await at.sees(/peers · 0 of 3 ready/, cluster());
+    const log = at.page.getByRole('log');
+    expect(await log.evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0);
+    expect(await at.page.locator('.choice:not([aria-disabled=true])').count()).toBe(1);
+    await at.button('Run it again').dblclick();
+    await at.button('Cancel').waitFor();
+    await at.sees('Right. The answer: None.');
+    await cluster().getByText('peers-0', { exact: true }).click();
+    await at.sees('Logs of peers-0');
   });
 
   test('the files that are named for a reader without kubectl do what the patches do', async () => {
@@ -123,6 +131,7 @@ describeUnless(noBrowser, 'the page of the lesson, beside the straight path', ()
   test('an unknown address is not the summary, which says when there is nothing to explore', async () => {
     await guess('claims-remain', 'right');
     await at.sees('Right.');
+    await at.sees(/^\S+ apply -f db\.yaml/, at.page.getByRole('log'));
     await at.go('learn/end');
     await at.sees('The cluster is empty now.');
     await at.isAccessible();

@@ -213,7 +213,20 @@ const helmConflicts = (program: 'helm' | 'helm3'): Scenario => ({
   },
 });
 
+const pausedRollout: Scenario = {
+  name: 'status-of-paused-set',
+  async run(stage) {
+    const { db } = stage;
+    await (await db.start(1)).apply({ version: '2', spec: { paused: true } });
+    const { stderr } = await runOrdinal(stage, 'rollout', 'status', db.word, '--timeout=3s');
+    expect(stderr).not.toContain('--timeout');
+    await paste(stage, quotedIn(stderr));
+    expect(await runOrdinal(stage, 'rollout', 'status', db.word)).toMatchObject({ code: 0 });
+  },
+};
+
 export const otherCommands = [
+  pausedRollout,
   restore,
   reassign,
   rollout,

@@ -59,6 +59,24 @@ const names: readonly Problem[] = [
     solved: ({ db }) => db.running([0, 1]),
   })),
   {
+    name: 'policy-without-dns',
+    reasons: ['PolicyCutsOff'],
+    says: [/NetworkPolicy closed cuts db-0 off from DNS/],
+    async cause({ db, namespace }) {
+      const host = 'kubernetes.default.svc.cluster.local.';
+      const container = probing(
+        `timeout 3 getent hosts ${host} || timeout 3 nslookup -type=a ${host}`,
+      );
+      await db.start(1, { ...STS, container });
+      const spec = { podSelector: {}, policyTypes: ['Egress'] };
+      const kind = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy' };
+      await namespace.apply([{ ...kind, metadata: { name: 'closed' }, spec }]);
+    },
+    edit: 's/^  policyTypes:/  egress: [{ports: [{port: 53, protocol: UDP}, {port: 53}]}]\\n&/',
+    declines: /after you fix/,
+    solved: ({ db }) => db.running([0]),
+  },
+  {
     name: 'missing-service',
     reasons: ['ServiceMissing'],
     cause: ({ db }) => db.start(2, STS),

@@ -6,6 +6,7 @@ import { problems } from './table.ts';
 const FILES = [
   'kinds/explain-node-object',
   'kinds/explain-service',
+  'network/cut-off-members',
   'network/explain-peers',
   'network/explain-policies',
   'network/explain-set-service',

@@ -78,7 +78,7 @@ export function folderLocation(root: string, nowMs: () => number): BackupLocatio
     sizes: (backup) => sizesIn(join(root, backup)),
     checkAhead: check,
     async create(backup) {
-      await mkdir(root, { recursive: true, mode: 0o700 });
+      await createFolder(root);
       await removeLeftDrafts(root, nowMs());
       const folder = draftOf(backup);
       if (await exists(join(root, backup, SUMS_FILE))) throw new NameTakenError(backup);
@@ -264,4 +264,13 @@ export async function syncFolder(path: string): Promise<void> {
   } finally {
     await folder.close();
   }
+}
+
+/** A recursive `mkdir` never ends below a folder such as /proc, which admits no new entry. */
+async function createFolder(folder: string): Promise<void> {
+  if (await exists(folder)) return;
+  await createFolder(dirname(folder));
+  await mkdir(folder, { mode: 0o700 }).catch((error: unknown) => {
+    if (systemErrorCode(error) !== 'EEXIST') throw error;
+  });
 }

@@ -48,6 +48,11 @@ export async function openLocation(
     const place = (isInFile ? fileLocationWithHolds : folderLocation)(dirname(path), nowMs);
     return { place, backup: basename(path) };
   }
+  const above = nearestExisting(dirname(path));
+  if (!statsOf(above)?.isDirectory()) {
+    const message = `${words} cannot be a location of backups, because ${above} is a file`;
+    throw new OrdinalError('ORD_BACKUP_NAME', message, { action: 'name a path in a folder' });
+  }
   return {
     place: isFolder(words) ? folderLocation(path, nowMs) : fileLocationWithHolds(path, nowMs),
   };
@@ -60,6 +65,9 @@ export function isFolder(words: string): boolean {
   const stats = statsOf(resolve(words));
   return stats?.isDirectory() ?? (words.endsWith('/') || extname(resolve(words)) === '');
 }
+
+const nearestExisting = (path: string): string =>
+  statsOf(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
 
 /** Undefined if the path does not exist. Node.js 20 throws if it leads through a file. */
 function statsOf(path: string) {

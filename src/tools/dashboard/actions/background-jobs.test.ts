@@ -36,3 +36,12 @@ test('a failure stays listed with its output until it is dismissed', async () =>
   jobs.dismiss(id);
   expect(jobs.list()).toEqual([]);
 });
+
+test('only the latest restore of each set can be undone', async () => {
+  const jobs = new BackgroundJobs(new ManualClock(), new AbortController().signal);
+  for (const namespace of ['shop', 'staging', 'shop']) {
+    const subject = { kind: 'StatefulSet', namespace, name: 'db' };
+    jobs.start({ title: 'Restore', subject }, async ({ onMessage }) => onMessage?.({ undo: [[]] }));
+  }
+  await expect.poll(() => jobs.list().map(({ canUndo }) => canUndo)).toEqual([false, true, true]);
+});

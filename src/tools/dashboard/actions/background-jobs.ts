@@ -15,6 +15,9 @@ interface Entry {
   readonly cancelling: AbortController;
 }
 
+const isSameSet = (one: JobView['subject'], other: JobView['subject']) =>
+  one?.namespace === other?.namespace && one?.name === other?.name;
+
 export class BackgroundJobs {
   readonly clock: Clock;
   readonly #signal: AbortSignal;
@@ -39,7 +42,7 @@ export class BackgroundJobs {
 
   /** Returns the job's ID. */
   start(
-    about: Pick<JobView, 'title' | 'subject'>,
+    about: Pick<JobView, 'title' | 'subject' | 'location'>,
     run: (options: RunOptions) => Promise<void>,
   ): number {
     const id = ++this.#lastId;
@@ -54,8 +57,13 @@ export class BackgroundJobs {
       if ('progress' in message) this.#update(entry, message);
       if ('undo' in message) entry.undo = message.undo.map((args) => commandOf('ordinal', ...args));
     };
-    const end = (state: JobView['state']) =>
-      this.#update(entry, { state, progress: '', canUndo: entry.undo.length > 0 });
+    const end = (state: JobView['state']) => {
+      const canUndo = entry.undo.length > 0;
+      // Only the latest restore of a set can be undone. The others have replaced older data.
+      for (const other of canUndo ? this.#entries.values() : [])
+        if (isSameSet(other.view.subject, about.subject)) this.#update(other, { canUndo: false });
+      this.#update(entry, { state, progress: '', canUndo });
+    };
     const signal = AbortSignal.any([entry.cancelling.signal, this.#signal]);
     run({ onOutput, onMessage, signal }).then(
       () => end('succeeded'),

@@ -30,7 +30,11 @@ export function backupJob(action: DashboardAction): ActionJob {
       note:
         'The backup contains the set, its related objects and the data of its PVCs. A ' +
         'relative path starts in the directory where the dashboard was started.',
-      background: { title: `Backup of ${target.name} to ${value.trim()}`, subject: target },
+      background: {
+        title: `Backup of ${target.name} to ${value.trim()}`,
+        subject: target,
+        location: value.trim(),
+      },
     };
   }
   const { flags, note, ...background } = restoreOf(action);

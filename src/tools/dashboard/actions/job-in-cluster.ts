@@ -45,7 +45,7 @@ export function jobInCluster(action: DashboardAction, tools: ActionTools): Actio
     return {
       commands,
       note,
-      background: { title: `Undo of the restore of ${target.name}`, subject: target },
+      background: { title: `Restore of the replaced data of ${target.name}`, subject: target },
     };
   }
   const object = objectOf(state, target);

@@ -83,11 +83,15 @@ const scale: Maker = ({ object, workload }, value) => {
   const request = { object, replicas: Number(value), done: 'scaled' };
   const commands = [{ ...kubectl('scale', object, `--replicas=${value}`), request }];
   const spec = workload?.set?.spec;
-  if (!spec || Number(value) === spec.replicas) return { commands, note: '' };
-  if (Number(value) > (spec.replicas ?? 1)) {
-    return { commands, note: 'New pods get the next ordinals, and reuse any retained PVCs.' };
-  }
-  return { commands, note: 'The pods with the highest ordinals are removed.' };
+  if (!spec) return { commands, note: '' };
+  // With the present number in the note, any scaling in the meantime outdates the preview.
+  const { replicas = 1 } = spec;
+  const effect =
+    request.replicas > replicas
+      ? 'New pods get the next ordinals, and reuse any retained PVCs.'
+      : 'The pods with the highest ordinals are removed.';
+  const now = `The number of replicas is ${replicas} now.`;
+  return { commands, note: request.replicas === replicas ? now : `${now} ${effect}` };
 };
 
 /**

@@ -35,7 +35,7 @@ export interface ActionJob {
   readonly warnings?: readonly string[];
   readonly diff?: NonNullable<ActionPreview['diff']>;
   /** For a backup or a restore, which runs on when its dialog is closed. */
-  readonly background?: Pick<JobView, 'title' | 'subject'>;
+  readonly background?: Pick<JobView, 'title' | 'subject' | 'location'>;
 }
 
 export interface RunOptions {

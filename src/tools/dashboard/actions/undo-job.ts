@@ -10,7 +10,7 @@ import { templateAtRevision } from '../../../core/workload/plan/revision-data.ts
 import { decideUndo } from '../../../statefulset/rollout/rollout.ts';
 import { objectArguments, plainKubectl } from '../../explain/plan/command.ts';
 import type { Workload } from '../cluster/workloads.ts';
-import { revisionsOf, yamlOf } from '../views/revision-views.ts';
+import { comparableYamlOf, revisionsOf } from '../views/revision-views.ts';
 import { demand, type ActionJob } from './job.ts';
 
 export interface UndoContext {
@@ -77,5 +77,5 @@ function templateText(template: PodTemplateSpec | undefined): string {
     { metadata: template?.metadata ?? {}, ...(template?.spec && { spec: template.spec }) },
   );
   const { 'pod-template-hash': _, ...labels } = metadata?.labels ?? {};
-  return yamlOf({ metadata: { labels, annotations: metadata?.annotations }, spec });
+  return comparableYamlOf({ metadata: { labels, annotations: metadata?.annotations }, spec });
 }

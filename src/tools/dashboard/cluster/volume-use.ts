@@ -28,6 +28,7 @@ import type { ClusterCache } from './cluster-cache.ts';
 const KEPT_MS = 30_000;
 /** After an audit, the next one waits for this multiple of the time that it took. */
 const PAUSE_FACTOR = 4;
+const NOT_KNOWN = 'It is not known which volumes are unused while the cluster is unreachable.';
 
 function inventoryOf(cache: ClusterCache, namespace = ''): Inventory {
   const lists = cache.all
@@ -87,9 +88,12 @@ export class VolumeUse {
       return { ...volume, isIdle: idle, verdict: this.#verdicts.get(uidOf(volume.claim)) };
     });
     const idle = volumes.filter((volume) => volume.isIdle);
-    if (idle.length > 0) void this.#auditIfDue(idle.map(({ claim }) => claim));
+    // The failure of an audit must not outlast the outage that has caused it.
+    const isLost = this.#tools.cache.lost !== undefined;
+    if (isLost) this.#failure = undefined;
+    else if (idle.length > 0) void this.#auditIfDue(idle.map(({ claim }) => claim));
     const unknown = idle.some(({ verdict }) => !verdict)
-      ? (this.#failure ?? 'The audit is checking which volumes are unused.')
+      ? (this.#failure ?? (isLost ? NOT_KNOWN : 'The audit is checking which volumes are unused.'))
       : idle.some(({ verdict }) => verdict?.isUnknown)
         ? 'Not all workloads can be read, so it is not known which volumes are unused.'
         : undefined;
@@ -99,8 +103,7 @@ export class VolumeUse {
   async #auditIfDue(claims: readonly KubernetesObject[]): Promise<void> {
     const { cache, clock, audit } = this.#tools;
     const atMs = monotonicMs(clock);
-    const asked =
-      claims.map(({ metadata }) => metadata.resourceVersion).join() + (cache.lost ?? '');
+    const asked = claims.map(({ metadata }) => metadata.resourceVersion).join();
     const isAnswered =
       this.#failure !== undefined || claims.every((claim) => this.#verdicts.has(uidOf(claim)));
     const isCurrent = isAnswered && asked === this.#last.asked && atMs - this.#last.atMs < KEPT_MS;

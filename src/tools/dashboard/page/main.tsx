@@ -99,7 +99,9 @@ function Header({ cluster }: { cluster: ClusterView | undefined }) {
   };
   const onKeyDown = ({ key }: KeyboardEvent) => {
     if (key === 'Enter') document.querySelector<HTMLElement>('a[data-stop]')?.click();
-    if (key === 'Escape') document.querySelector('main')?.focus();
+    if (key !== 'Escape') return;
+    changeDetails({ search: '' });
+    document.querySelector('main')?.focus();
   };
   return (
     <header class="top">
@@ -187,7 +189,7 @@ function Help() {
   return (
     <Modal title="Keyboard shortcuts" onClose={() => (showsHelp.value = false)}>
       <dl class="keys">
-        {[...KEYS, ['Esc', 'Close a dialog, leave the search'], ['F2', 'Leave a shell']].map(
+        {[...KEYS, ['Esc', 'Close a dialog, end the search'], ['F2', 'Leave a shell']].map(
           ([key, does]) => (
             <div key={key}>
               <dt>

@@ -3,9 +3,12 @@
 import { batch, computed, signal } from '@preact/signals';
 import type { Filter, Ref } from '../protocol.ts';
 
-/** `shell` is `POD/CONTAINER`. `pod` is the selected one, to which the logs are limited too. */
+/**
+ * `shell` is `POD/CONTAINER`. `pod` is the selected one, to which the logs are limited too. `from`
+ * is the first member of the page, and `find` is the search in the logs.
+ */
 export type Details = Partial<
-  Record<'search' | 'pod' | 'container' | 'previous' | 'shell', string>
+  Record<'search' | 'pod' | 'container' | 'previous' | 'shell' | 'from' | 'find', string>
 >;
 
 const fragment = signal(location.hash);

@@ -115,6 +115,9 @@ const notAmong = (confirmed: readonly string[] = [], texts: readonly string[]) =
 const lossError = (losses: readonly string[]) =>
   new Error(`Nothing was changed, because data could be lost: ${losses.join('. ')}`);
 
+const textOf = ({ commands, note, plan, diff }: NonNullable<DashboardAction['shown']>) =>
+  JSON.stringify([commands, note, plan, diff?.from, diff?.to]);
+
 /** The cluster may have changed since the preview, so the job is reviewed again. */
 async function confirmedJob(
   action: DashboardAction,
@@ -122,11 +125,12 @@ async function confirmedJob(
   channel: Channel<RunEvent>,
 ): Promise<ActionJob> {
   const job = jobInCluster(action, tools);
-  const { losses, doubts = [], commands, plan, refusal } = await previewOf(job, tools, channel);
+  const preview = await previewOf(job, tools, channel);
+  const { losses, doubts = [], refusal } = preview;
   if (refusal !== undefined) throw new Error(refusal);
-  const { confirmed, shown = { commands, plan } } = action;
+  const { confirmed, shown = preview } = action;
   const unconfirmed = notAmong(confirmed, losses);
-  const isAsShown = shown.plan === plan && shown.commands.join('\n') === commands.join('\n');
+  const isAsShown = textOf(shown) === textOf(preview);
   if (isAsShown && notAmong(confirmed, [...losses, ...doubts]).length === 0) return job;
   await channel.send({ unconfirmed });
   if (unconfirmed.length > 0) throw lossError(unconfirmed);

@@ -4,6 +4,8 @@ import { auditCluster } from '../../audit/audit-cluster.ts';
 import type { AuditReport } from '../../audit/report/report.ts';
 import { viewOf } from '../../audit/report/view.ts';
 import type { ActionTools } from '../actions/action-tools.ts';
+import type { Ref } from '../ref.ts';
+import { search } from '../search-rows.ts';
 import type { Handlers } from './topic.ts';
 
 const LIMITS = {
@@ -29,35 +31,44 @@ export function auditTopic(tools: ActionTools): Handlers<'audit'> {
   // A search narrows the last report, instead of reading the cluster at each keystroke.
   let last: { key: string; report: Promise<AuditReport> } | undefined;
   return {
-    async audit({ namespace, round, search }, channel) {
+    async audit({ namespace, round, search: wanted }, channel) {
       const key = `${namespace} ${round}`;
       if (last?.key !== key)
         last = { key, report: auditOf(tools, namespace || tools.settings.audit().namespace) };
       const report = await last.report;
       const whole = viewOf(report, LIMITS);
-      const wanted = search.trim().toLowerCase();
-      await channel.send(
-        wanted === ''
-          ? whole
-          : { ...viewOf(narrowed(report, wanted), LIMITS), summary: whole.summary },
-      );
+      if (wanted.trim() === '') return await channel.send(whole);
+      const found = narrowed(report, wanted);
+      const view = { ...viewOf(found, LIMITS), summary: whole.summary };
+      const isEmpty = found.volumes.length + found.findings.length === 0;
+      await channel.send(isEmpty ? { ...view, notes: [NO_MATCH, ...view.notes] } : view);
     },
   };
 }
 
-const nameOf = ({ namespace, object }: { namespace?: string; object: string }) =>
-  `${namespace}/${object.slice(object.indexOf('/') + 1)}`;
+const NO_MATCH = 'No volume and no finding matches the search.';
 
-/** Keeps the volumes whose name or user matches, and the findings about what matches. */
+function refOf({ namespace = '', object }: { namespace?: string; object: string }): Ref {
+  const [kind = '', name = ''] = object.split('/');
+  return { kind, namespace, name };
+}
+
+const keyOf = ({ namespace, name }: Ref) => `${namespace}/${name}`;
+
+/** Keeps the volumes whose name or user matches, and the findings that match or are about those. */
 function narrowed(report: AuditReport, wanted: string): AuditReport {
-  const volumes = report.volumes.filter((row) =>
-    [nameOf(row), row.object, ...row.usedBy].some((text) => text.includes(wanted)),
+  const volumes = search(report.volumes, wanted, (row) => ({
+    ...refOf(row),
+    related: row.usedBy.join(' '),
+  }));
+  const shown = new Set(volumes.map(refOf).map(keyOf));
+  const subjects = report.findings.flatMap((finding) =>
+    [finding, ...(finding.others ?? [])].map((one) => ({ ...refOf(one), finding })),
   );
-  const shown = new Set(volumes.map(nameOf));
-  const findings = report.findings.filter((finding) =>
-    [finding, ...(finding.others ?? [])]
-      .map(nameOf)
-      .some((name) => name.includes(wanted) || shown.has(name)),
-  );
-  return { ...report, volumes, findings };
+  const matching = [
+    ...search(subjects, wanted, (one) => ({ ...one, related: one.finding.rule })),
+    ...subjects.filter((one) => shown.has(keyOf(one))),
+  ];
+  const kept = new Set(matching.map(({ finding }) => finding));
+  return { ...report, volumes, findings: report.findings.filter((one) => kept.has(one)) };
 }

@@ -5,7 +5,8 @@ import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { VolumeUse } from '../cluster/volume-use.ts';
 import { factsIn, refOf } from '../cluster/workloads.ts';
 import { HIGH_PERCENT } from '../high-usage.ts';
-import type { Filter, Ref, StatusList, StatusTone, TruncatedList } from '../protocol.ts';
+import type { Filter, Ref, StatusList, StatusTone, TruncatedList, VolumeRow } from '../protocol.ts';
+import { search } from '../search-rows.ts';
 import { nodeRow } from '../views/node-rows.ts';
 import { serviceRow } from '../views/service-rows.ts';
 import { snapshotRows } from '../views/snapshot-rows.ts';
@@ -31,21 +32,20 @@ export function listTopics(
       show(channel, () => {
         const facts = volumeUse.read();
         // The heading is about the chosen namespace, whatever the search finds.
-        const all = volumeRows(facts, state.usage).filter((row) =>
-          passes(row, { ...filter, search: '' }),
-        );
+        const all = volumeRows(facts, state.usage).filter((row) => isIn(filter, placeOf(row)));
+        const rowOf = (row: VolumeRow) => ({ ...row, namespace: placeOf(row), related: row.whose });
         return {
-          ...listed(
-            all.filter((row) => passes(row, filter)),
-            filter,
-          ),
+          ...listed(search(all, filter.search, rowOf)),
           unused: unusedAmong(all),
           nearlyFull: all.filter(({ full = 0 }) => full >= HIGH_PERCENT).length,
           unknown: facts.unknown,
         };
       }),
     snapshots: (filter, channel) =>
-      show(channel, () => listed(snapshotRows(found(snapshots.list(), filter)), filter)),
+      show(channel, () => {
+        const all = snapshotRows(inOrder(snapshots.list(), filter));
+        return listed(search(all, filter.search, (row) => ({ ...row, related: row.claim ?? '' })));
+      }),
     services: (filter, channel) =>
       show(channel, () =>
         badFirst(
@@ -65,36 +65,34 @@ export function listTopics(
   };
 }
 
-const wantedBy = ({ search }: Filter) => search.trim().toLowerCase();
+const isIn = (filter: Filter, namespace: string) =>
+  !filter.namespace || filter.namespace === namespace;
 
-const passes = (ref: Ref, filter: Filter) =>
-  (!filter.namespace || filter.namespace === ref.namespace) &&
-  `${ref.namespace}/${ref.name}`.includes(wantedBy(filter));
+/** A released volume belongs to the namespace of its former PVC. */
+const placeOf = ({ namespace, formerNamespace }: VolumeRow) => formerNamespace ?? namespace;
 
-const found = <T extends KubernetesObject>(objects: readonly T[], filter: Filter): T[] =>
+const inOrder = <T extends KubernetesObject>(objects: readonly T[], filter: Filter): T[] =>
   objects
-    .filter((object) => passes(refOf(object), filter))
+    .filter((object) => isIn(filter, namespaceOf(object)))
     .sort(
       (left, right) =>
         byName(namespaceOf(left), namespaceOf(right)) || byName(nameOf(left), nameOf(right)),
     );
 
+const found = <T extends KubernetesObject>(objects: readonly T[], filter: Filter): T[] =>
+  search(inOrder(objects, filter), filter.search, refOf);
+
+/** A row with exactly the searched name comes even before those, and so is never cut off. */
 function badFirst<T extends Ref & { readonly tone: StatusTone }>(
   rows: T[],
   filter: Filter,
 ): StatusList<T> {
   const bad = rows.filter(({ tone }) => tone === 'bad');
-  return {
-    ...listed([...bad, ...rows.filter(({ tone }) => tone !== 'bad')], filter),
-    bad: bad.length,
-  };
+  const all = [...bad, ...rows.filter(({ tone }) => tone !== 'bad')];
+  return { ...listed(search(all, filter.search, (row) => row)), bad: bad.length };
 }
 
-/** A row with exactly the searched name comes first, and so is never cut off. */
-function listed<T extends Ref>(rows: readonly T[], filter: Filter): TruncatedList<T> {
-  const wanted = wantedBy(filter);
-  const rank = ({ namespace, name }: Ref) =>
-    Number(name !== wanted && `${namespace}/${name}` !== wanted);
-  const ranked = rows.toSorted((left, right) => rank(left) - rank(right));
-  return { rows: ranked.slice(0, LISTED_MAX), total: rows.length };
-}
+const listed = <T>(rows: readonly T[]): TruncatedList<T> => ({
+  rows: rows.slice(0, LISTED_MAX),
+  total: rows.length,
+});

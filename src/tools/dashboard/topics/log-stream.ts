@@ -37,6 +37,10 @@ interface Stream {
   readonly notes: Map<string, string>;
   /** The log of each previous container. It is replaced at the next crash. */
   readonly previous: Map<string, readonly LogLine[]>;
+  /** The containers whose log has been asked for, and has answered. */
+  readonly answered: Set<string>;
+  /** By name, the UID of the pod that has written the last line. */
+  readonly writers: Map<string, string>;
   /** The lines that were not sent yet. */
   lines: LogLine[];
   isFirst: boolean;
@@ -44,8 +48,15 @@ interface Stream {
 
 export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>): Promise<void> {
   const { signal } = channel;
-  const maps = { current: new Map(), notes: new Map(), previous: new Map() };
-  const stream: Stream = { sources, signal, ...maps, lines: [], isFirst: true };
+  const maps = { current: new Map(), notes: new Map(), previous: new Map(), writers: new Map() };
+  const stream: Stream = {
+    sources,
+    signal,
+    ...maps,
+    answered: new Set(),
+    lines: [],
+    isFirst: true,
+  };
   const followed = new Set<string>();
   let choices: Pick<LogBatch, 'pods' | 'containers'> = { pods: [], containers: [] };
   const following = runOnEachChange(sources, signal, async () => {
@@ -76,7 +87,8 @@ export async function streamLogs(sources: LogSources, channel: Channel<LogBatch>
     const isWhole = isFirst && sources.query.previous;
     const none =
       sources.query.previous && current.size === 0 ? ['No container has restarted.'] : [];
-    const about = { ...choices, notes: [...new Set(stream.notes.values()), ...none] };
+    const isLoading = [...current.keys()].some((key) => !stream.answered.has(key));
+    const about = { ...choices, isLoading, notes: [...new Set(stream.notes.values()), ...none] };
     Object.assign(stream, { lines: [], isFirst: false });
     if (isFirst || lines.length > 0 || JSON.stringify(about) !== said)
       await channel.send({
@@ -126,9 +138,11 @@ async function follow(key: string, stream: Stream): Promise<void> {
       } catch (error) {
         notes.set(key, `${nameOf(source.pod)}: ${errorMessage(error)}`);
       }
+      stream.answered.add(key);
     }
     await sleep(sources.clock, version === done ? BATCH_MS : RETRY_MS, signal);
   }
+  stream.answered.delete(key);
   notes.delete(key);
   notes.delete(`${key} tail`);
   if (previous.delete(key)) stream.isFirst = true;
@@ -151,7 +165,10 @@ async function read(
     namespace: namespaceOf(source.pod),
     query: { timestamps: 'true', ...query, ...(tail < Infinity && { tailLines: `${tail}` }) },
     signal: stream.signal,
-    onOpen: () => stream.notes.delete(key),
+    onOpen() {
+      stream.answered.add(key);
+      stream.notes.delete(key);
+    },
     onLine(line) {
       const { time = last, text } = splitLine(line);
       last = time;
@@ -195,7 +212,10 @@ function readOn(
     if (line.time < seen.time || (line.time === seen.time && seen.count-- > 0)) return;
     if (line.time === position.time) position.count++;
     else if (line.time > position.time) Object.assign(position, { time: line.time, count: 1 });
-    if (stream.lines.push(line) < 2 * LINES_MAX) return;
+    const uid = uidOf(source.pod);
+    const isOfNewPod = (stream.writers.get(line.pod) ?? uid) !== uid;
+    stream.writers.set(line.pod, uid);
+    if (stream.lines.push(isOfNewPod ? { ...line, isOfNewPod } : line) < 2 * LINES_MAX) return;
     stream.lines = stream.lines.slice(-LINES_MAX);
     stream.notes.set(
       '',

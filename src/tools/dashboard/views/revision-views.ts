@@ -38,10 +38,15 @@ export function revisionViews(set: AnySet, facts: ClusterFacts): RevisionView[] 
     name: nameOf(revision),
     number: Number(revision.revision),
     ...(marks.get(nameOf(revision)) ?? { label: '', isNew: false }),
-    yaml: yamlOf(templateAtRevision(set, revision)),
+    yaml: comparableYamlOf(templateAtRevision(set, revision)),
   }));
 }
 
 /** YAML 1.1, as kubectl reads it: `yes` and `0777` get their quotes. */
-export const yamlOf = (value: unknown): string =>
-  stringify(value, { version: '1.1', aliasDuplicateObjects: false, lineWidth: 0 });
+const STYLE = { version: '1.1', aliasDuplicateObjects: false, lineWidth: 0 } as const;
+
+export const yamlOf = (value: unknown): string => stringify(value, STYLE);
+
+/** A set and its revisions store the same keys in different orders. */
+export const comparableYamlOf = (value: unknown): string =>
+  stringify(value, { ...STYLE, sortMapEntries: true });

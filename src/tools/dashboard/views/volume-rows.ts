@@ -63,6 +63,7 @@ function releasedRow(volume: PersistentVolume): VolumeRow {
     use: 'unused',
     canDelete: true,
     whose: `released by the deleted PVC ${namespace}/${name}`,
+    formerNamespace: namespace,
     set: undefined,
     createdMs: parseTime(volume.metadata.creationTimestamp),
   };

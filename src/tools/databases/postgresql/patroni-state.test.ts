@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { patroniRecordsAmong } from '../../catalog/plan/clustering/patroni-records.ts';
+import { patroniRecordsAmong } from '../../catalog/plan/patroni-records.ts';
 import { patroniStateElsewhere } from './patroni-state.ts';
 
 const LABELS = { application: 'patroni', 'cluster-name': 'shop' };

@@ -1,5 +1,5 @@
 // The steps for PostgreSQL, with or without Patroni.
-import { patroniRecordsAmong } from '../../catalog/plan/clustering/patroni-records.ts';
+import { patroniRecordsAmong } from '../../catalog/plan/patroni-records.ts';
 import type { DatabaseSteps } from '../steps.ts';
 import { checkPatroni } from './check-patroni.ts';
 import {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { objectsOf } from '../../../core/client/manifest-objects.ts';
 import { linesOf } from '../manifests.fixture.ts';
 
 const found = linesOf('object-too-large');
@@ -12,5 +13,5 @@ const map = (name: string, mebibytes: number) => ({
 test('an object above the limit of a request is an error, and a List is judged by its items', () => {
   expect(found({ current: [map('a', 3.1)] })).toMatch(/^error: .*the limit of a request is 3/);
   const list = { apiVersion: 'v1', kind: 'List', items: [map('a', 2), map('b', 2)] };
-  expect(found({ current: [list] })).toBe('');
+  expect(found({ current: objectsOf(JSON.stringify(list), 'list.json') })).toBe('');
 });

@@ -83,6 +83,7 @@ export interface DataReplacement extends BlockerOptions {
   readonly ignorePlacement?: boolean | undefined;
   /** Runs when all data is complete, before any member starts. */
   readonly beforeStart?: () => Promise<void>;
+  readonly onData?: ((state: 'incomplete' | 'restored') => void) | undefined;
 }
 
 interface Run extends DataReplacement {
@@ -260,6 +261,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
   run.hasLeftovers = false;
   await stageAll(run, checkClaims, work);
   run.isIncomplete = true;
+  run.onData?.('incomplete');
   for (const { held } of steps) await held?.fill(backup.name);
   await run.note({ [FILLED_FROM_ANNOTATION]: backup.name });
   if (reason) await replaceAll(cluster, { backup, refills, reason }, work);
@@ -283,6 +285,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
     await patchClaim(client, claim, { annotations });
   }
   run.isIncomplete = false;
+  run.onData?.('restored');
   return all;
 }
 

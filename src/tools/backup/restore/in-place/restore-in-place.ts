@@ -202,6 +202,7 @@ async function planAndReplace(
       ignorePlacement,
       previous,
       beforeStart,
+      onData: options.onData,
       isClaimNamed: subject.kind === CLAIM_SUBJECT,
     },
     work,

@@ -112,7 +112,16 @@ export async function restoreMember(
   const { suspend, ignorePlacement } = options;
   const restored = await replaceData(
     cluster,
-    { backup, decision, members, previous, beforeStart, suspend, ignorePlacement },
+    {
+      backup,
+      decision,
+      members,
+      previous,
+      beforeStart,
+      suspend,
+      ignorePlacement,
+      onData: options.onData,
+    },
     work,
   );
   const replaced = await previous.find();

@@ -20,6 +20,8 @@ export interface ReplaceOptions extends OpenBackupOptions, PreviousDataOptions, 
   readonly ignorePlacement?: boolean | undefined;
   /** Called when data has been replaced, also if the application then fails to start. */
   readonly onReplaced?: (replaced: ReplacedData) => void;
+  /** Called when the PVCs stop having their present data, and when they have the backup's. */
+  readonly onData?: (state: 'incomplete' | 'restored') => void;
 }
 
 export interface PreviousDataOptions {

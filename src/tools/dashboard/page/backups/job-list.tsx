@@ -1,4 +1,5 @@
 // The backups and restores, on every page until they are dismissed.
+import { useEffect, useRef } from 'preact/hooks';
 import type { JobView } from '../../action-protocol.ts';
 import type { Ref, StatusTone } from '../../protocol.ts';
 import { useTopicWithInput } from '../connection.ts';
@@ -6,6 +7,8 @@ import { linkTo, routeOf } from '../navigation.ts';
 import { isSet, sortedOverview } from '../overview/rows.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { Age, StatusBadge } from '../parts/marks.tsx';
+import { countWithNoun } from '../words.ts';
+import { chooseBackupLocation } from './backup-location.ts';
 
 const STATES: Readonly<Record<JobView['state'], readonly [StatusTone, string]>> = {
   running: ['wait', 'is running'],
@@ -25,18 +28,43 @@ const liveSet = (subject: Ref): Ref =>
 
 export function JobList() {
   const { data: jobs = [], input } = useTopicWithInput('jobs');
+  useLocationOfLastBackup(jobs);
+  const card = (job: JobView) => (
+    <Job
+      key={job.id}
+      job={job}
+      onCancel={() => input({ cancel: job.id })}
+      onDismiss={() => input({ dismiss: job.id })}
+    />
+  );
+  const all = jobs.toReversed();
+  const earlier = all.filter((job) => !isUnderWay(job)).slice(1);
+  const failed = earlier.filter(({ state }) => state === 'failed').length;
   return (
     <>
-      {jobs.toReversed().map((job) => (
-        <Job
-          key={job.id}
-          job={job}
-          onCancel={() => input({ cancel: job.id })}
-          onDismiss={() => input({ dismiss: job.id })}
-        />
-      ))}
+      {all.filter((job) => !earlier.includes(job)).map(card)}
+      {earlier.length > 0 && (
+        <details class="earlier-jobs">
+          <summary class={failed > 0 ? 'bad' : 'soft'}>
+            {countWithNoun(earlier.length, 'earlier job')}
+            {failed > 0 && `, of which ${failed} failed`}
+          </summary>
+          {earlier.map(card)}
+        </details>
+      )}
     </>
   );
+}
+
+/** A location becomes the default only when a backup has succeeded there. */
+function useLocationOfLastBackup(jobs: readonly JobView[]): void {
+  const running = useRef<readonly number[]>([]);
+  useEffect(() => {
+    for (const { id, state, location } of jobs)
+      if (location && state === 'succeeded' && running.current.includes(id))
+        chooseBackupLocation(location);
+    running.current = jobs.filter(isUnderWay).map(({ id }) => id);
+  }, [jobs]);
 }
 
 function Job({
@@ -54,7 +82,8 @@ function Job({
     <section class="card stack job" aria-label={`${title}, job ${id}`}>
       <div class="heading">
         <h2 aria-live="polite">
-          {title} <StatusBadge tone={tone}>{words}</StatusBadge>
+          {title} <StatusBadge tone={tone}>{words}</StatusBadge>{' '}
+          {subject && <span class="soft">in the namespace {subject.namespace}</span>}
         </h2>
         <span class="tools">
           {subject && (

@@ -115,6 +115,7 @@ function Experiment(props: LessonState & { experiment: ExperimentView; next: str
               key={choice}
               class="choice"
               aria-pressed={attempt?.guess === guess}
+              aria-disabled={attempt !== undefined && attempt.guess !== guess}
               onClick={() => attempt ?? send({ id, guess })}
               data-stop
             >

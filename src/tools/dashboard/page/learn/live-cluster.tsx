@@ -1,7 +1,7 @@
 // The lesson's cluster as it is at this moment: each workload as a row of replica cards.
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { navigate, refOf, routeOf } from '../navigation.ts';
+import { linkTo, refOf, routeOf, withDetails } from '../navigation.ts';
 import { sortedOverview } from '../overview/rows.ts';
 import { ReplicaCards } from '../workload/replica-cards.tsx';
 
@@ -32,7 +32,10 @@ function Workload({ target }: { target: Ref }) {
       <p class="soft">
         {view.kind} <b>{view.name}</b> · {view.summary}
       </p>
-      <ReplicaCards members={view.members} onChoose={() => navigate(...routeOf(target))} />
+      <ReplicaCards
+        members={view.members}
+        onChoose={(pod) => location.assign(withDetails(linkTo(...routeOf(target)), { pod }))}
+      />
     </div>
   );
 }

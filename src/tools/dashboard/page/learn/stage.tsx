@@ -36,8 +36,8 @@ export function Stage({ attempt, isLatest, entrance, runAgain, cancel }: Props) 
           <span class="soft" role="status">
             {STATES[attempt.state]}
           </span>
-          {/* One button for both, so that it keeps the focus. */}
-          <button onClick={isRunning ? cancel : runAgain}>
+          {/* One button for both, so that it keeps the focus. A double click counts once. */}
+          <button onClick={({ detail }) => detail < 2 && (isRunning ? cancel : runAgain)()}>
             {isRunning ? 'Cancel' : 'Run it again'}
           </button>
         </p>

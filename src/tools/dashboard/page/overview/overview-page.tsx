@@ -1,12 +1,12 @@
 // The overview of all sets, unhealthy ones first, each with a one-line reason.
 import type { CompactCard, OverviewRow } from '../../protocol.ts';
+import { searchRows } from '../../search-rows.ts';
 import { chosenNamespace, linkTo, searchQuery, routeOf } from '../navigation.ts';
 import { Age, CommandLine, StatusBadge } from '../parts/marks.tsx';
 import { countWithNoun } from '../words.ts';
 import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';
 import { isSet, keyOf, sortedOverview, TONE_ORDER } from './rows.ts';
-import { searchRows } from './search-rows.ts';
 
 /**
  * The longest list below which the meters are placed. Below a longer one, they would be out of

@@ -20,7 +20,7 @@ export interface ActionRequest {
   readonly confirm?: string;
   /** Further inputs, with their labels. */
   readonly choices?: Readonly<Partial<Record<keyof RestoreChoices, string>>>;
-  readonly onDone?: (action: DashboardAction) => void;
+  readonly onDone?: () => void;
 }
 
 const requested = signal<ActionRequest | undefined>(undefined);
@@ -110,7 +110,7 @@ function useRun(request: ActionRequest, close: () => void) {
         });
         if (now.unconfirmed) setRound(round + 1);
         const isOpen = requested.peek() === request;
-        if (error === undefined) request.onDone?.(action);
+        if (error === undefined) request.onDone?.();
         const output = now.output.trim();
         const isLong = output.split('\n').length > TOAST_LINES_MAX;
         if (isOpen && (error !== undefined || isLong)) return;
@@ -124,15 +124,21 @@ function useRun(request: ActionRequest, close: () => void) {
     });
   };
   const isDone = !state.isRunning && state.output !== '' && !state.error;
-  return { ...state, run, round, isDone };
+  /** A refusal is about the values with which the action was run. */
+  const forget = () => state.error !== undefined && set({ output: '' });
+  return { ...state, run, round, isDone, forget };
 }
+
+const NOT_ANSWERED = { data: undefined, error: undefined };
 
 function ActionForm({ request, close }: { request: ActionRequest; close: () => void }) {
   const [action, setAction] = useState(request.action);
-  const { output, error, isRunning, isDone, unconfirmed = [], run, round } = useRun(request, close);
-  const asked = { ...action, round };
-  const { data: preview, error: fault, isStale } = useTopic('preview', asked);
-  const { doubts = [], commands = [], plan } = preview ?? {};
+  const { unconfirmed = [], round, run, forget, ...state } = useRun(request, close);
+  const { output, error, isRunning, isDone } = state;
+  const asked = useTopic('preview', { ...action, round });
+  // The answer for earlier values would be wrong for these.
+  const { data: preview, error: fault } = asked.isStale ? NOT_ANSWERED : asked;
+  const { doubts = [] } = preview ?? {};
   const losses = [...new Set([...(preview?.losses ?? []), ...unconfirmed])];
   const confirm = request.confirm ?? (losses.length > 0 ? 'lose data' : undefined);
   // What was typed for one list of losses does not confirm another.
@@ -140,16 +146,19 @@ function ActionForm({ request, close }: { request: ActionRequest; close: () => v
   const [answer, setAnswer] = useState({ subject, text: '' });
   const typed = answer.subject === subject ? answer.text : '';
   const isSound = preview && !preview.refusal && !preview.isPending;
-  const isReady = isSound && !isStale && (!confirm || typed === confirm);
+  const isReady = isSound && (!confirm || typed === confirm);
   const canRun = isReady === true && !isRunning && !isDone;
   const submit = (event: Event) => {
     event.preventDefault();
-    const shown = { commands, ...(plan !== undefined && { plan }) };
-    if (canRun) run({ ...action, shown, confirmed: [...losses, ...doubts] });
+    if (canRun) run({ ...action, shown: preview, confirmed: [...losses, ...doubts] });
+  };
+  const change = (changed: DashboardAction) => {
+    forget();
+    setAction(changed);
   };
   return (
     <form onSubmit={submit}>
-      <Inputs request={request} action={action} onChange={setAction} />
+      <Inputs request={request} action={action} onChange={change} />
       {(!preview || preview.isPending) && fault === undefined && (
         <p class="soft">Checking what this would do…</p>
       )}

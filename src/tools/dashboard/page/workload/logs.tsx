@@ -14,14 +14,14 @@ const COLOURS = 8;
 type Line = LogLine & { readonly id: number };
 let lastId = 0;
 
-const NO_LOGS = { lines: [] as Line[], notes: [], pods: [], containers: [] };
+const NO_LOGS = { lines: [] as Line[], notes: [], pods: [], containers: [], isLoading: true };
 
 function useLogs(query: LogQuery) {
   const [logs, setLogs] = useState<Omit<LogBatch, 'isFirst' | 'lines'> & { lines: Line[] }>(
     NO_LOGS,
   );
   useEffect(() => {
-    setLogs((last) => ({ ...last, lines: [], notes: [] }));
+    setLogs((last) => ({ ...last, lines: [], notes: [], isLoading: true }));
     const take = ({ isFirst, lines, ...about }: LogBatch) =>
       setLogs((last) => ({
         ...about,
@@ -29,7 +29,8 @@ function useLogs(query: LogQuery) {
           .sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0))
           .slice(-KEPT_MAX),
       }));
-    const end = (error?: string) => setLogs((last) => ({ ...last, notes: error ? [error] : [] }));
+    const end = (error?: string) =>
+      setLogs((last) => ({ ...last, isLoading: false, notes: error ? [error] : [] }));
     const topic = subscribeToTopic('logs', query, { data: take, end });
     return () => topic.close();
   }, [JSON.stringify(query)]);
@@ -43,7 +44,9 @@ function Choice(props: { of: 'pod' | 'container'; names: readonly string[] }) {
     <select
       aria-label={`Logs of ${of}`}
       value={chosen}
-      onChange={({ currentTarget }) => changeDetails({ [of]: currentTarget.value })}
+      onChange={({ currentTarget }) =>
+        changeDetails({ [of]: currentTarget.value, ...(of === 'pod' && { from: '' }) })
+      }
     >
       {[...new Set(['', ...names, chosen])].map((name) => (
         <option key={name} value={name}>
@@ -55,14 +58,14 @@ function Choice(props: { of: 'pod' | 'container'; names: readonly string[] }) {
 }
 
 export function Logs({ target, isShort = false }: { target: Ref; isShort?: boolean }) {
+  const { pod = '' } = currentDetails.value;
   const details = isShort ? {} : currentDetails.value;
-  const { pod = '', container = '' } = details;
+  const { container = '', find: text = '' } = details;
   const previous = details.previous !== undefined;
-  const [text, setText] = useState('');
-  const { lines, notes, pods, containers } = useLogs({ ...target, previous, pod, container });
+  const logs = useLogs({ ...target, previous, pod, container });
+  const { lines, notes, pods, containers } = logs;
   const wanted = text.toLowerCase();
   const found = lines.filter((line) => `${line.pod} ${line.text}`.toLowerCase().includes(wanted));
-  const nothing = previous ? '' : 'There are no log lines yet.';
   return (
     <section class="card stack">
       <div class="heading">
@@ -75,7 +78,8 @@ export function Logs({ target, isShort = false }: { target: Ref; isShort?: boole
               type="search"
               aria-label="Search the logs"
               placeholder="Search the logs"
-              onInput={({ currentTarget }) => setText(currentTarget.value)}
+              value={text}
+              onInput={({ currentTarget }) => changeDetails({ find: currentTarget.value })}
             />
             <label>
               <input
@@ -96,7 +100,9 @@ export function Logs({ target, isShort = false }: { target: Ref; isShort?: boole
         </p>
       ))}
       {found.length === 0 ? (
-        <p class="soft">{lines.length === 0 ? nothing : 'No line matches the search.'}</p>
+        <p class="soft">
+          {lines.length === 0 ? whyNoLines(logs, pod) : 'No line matches the search.'}
+        </p>
       ) : (
         <Lines lines={found.slice(isShort ? -SHORT_DRAWN_MAX : -DRAWN_MAX)} wanted={wanted} />
       )}
@@ -107,6 +113,15 @@ export function Logs({ target, isShort = false }: { target: Ref; isShort?: boole
       )}
     </section>
   );
+}
+
+/** A note has the reason, if there is one. */
+function whyNoLines({ isLoading, notes, pods }: ReturnType<typeof useLogs>, pod: string): string {
+  if (notes.length > 0) return '';
+  if (isLoading) return 'The logs are loading…';
+  return pod === '' || pods.includes(pod)
+    ? 'There are no log lines yet.'
+    : `${pod} has no pod now.`;
 }
 
 /** Follows new lines while scrolled to the end, and freezes when the user scrolls up. */
@@ -133,15 +148,20 @@ function Lines({ lines, wanted }: { lines: readonly Line[]; wanted: string }) {
       tabIndex={0}
       onScroll={onScroll}
     >
-      {(isHeld ? held.lines : lines).map(({ id, time, pod, container, text }) => (
+      {(isHeld ? held.lines : lines).flatMap(({ id, time, pod, container, text, isOfNewPod }) => [
+        isOfNewPod && (
+          <p key={-id} class="divider">
+            A new pod has replaced {pod}.
+          </p>
+        ),
         <div key={id}>
           <span class="soft">{time && clockText(Date.parse(time))}</span>
           <b style={{ '--member': `var(--member-${colourOf(pod)})` }}>
             {hasMany ? `${pod}/${container}` : pod}
           </b>
           <span>{marked(text, wanted)}</span>
-        </div>
-      ))}
+        </div>,
+      ])}
     </div>
   );
 }

@@ -1,6 +1,6 @@
 // The action buttons of a workload.
 import type { WorkloadView } from '../../protocol.ts';
-import { backupLocation, chooseBackupLocation } from '../backups/backup-location.ts';
+import { backupLocation } from '../backups/backup-location.ts';
 import { currentTimeSignal } from '../browser/browser-clock.ts';
 import { linkTo, refOf, routeOf, withDetails } from '../navigation.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
@@ -32,7 +32,6 @@ export function SetButtons({ view }: { view: WorkloadView }) {
       {isSet && (
         <ActionButton
           action={{ type: 'backup', target, value: backupLocation.value }}
-          onDone={({ value = '' }) => chooseBackupLocation(value)}
           title={`Back up ${name}`}
           verb="Back up"
           fields={{ value: 'Destination (a file, a directory or s3://bucket/prefix)' }}

@@ -1,5 +1,5 @@
 // The page of one set: a sentence on what is wrong, its replica cards, and the details below them.
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Ref, WorkloadView } from '../../protocol.ts';
 import { Backups } from '../backups/backups-page.tsx';
 import { useTopic } from '../connection.ts';
@@ -29,18 +29,16 @@ const Shell = lazyComponent(async () => (await import('./shell.tsx')).Shell);
 const Figures = lazyComponent(async () => (await import('./usage-charts.tsx')).UsageCharts);
 
 export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undefined }) {
-  const [from, setFrom] = useState<number>();
-  const chosen = currentDetails.value.pod;
-  const [first] = useState(chosen);
-  const page = from === undefined ? first && { member: first } : { from };
+  const { pod: chosen, from } = currentDetails.value;
+  const page = /^\d+$/.test(from ?? '') ? { from: Number(from) } : chosen && { member: chosen };
   const { data: view, error } = useTopic('workload', { ...target, ...page });
   useLayoutEffect(() => followNamespace(target.namespace), [chosenNamespace.value]);
   const member = view?.members.find(({ name }) => name === chosen);
   const choose = (name: string) => {
     // Pins the current page of members, which would otherwise follow the problem to a member on
     // another page.
-    setFrom(view?.page.from);
-    changeDetails({ pod: name === chosen ? '' : name, container: '' });
+    const pinned = view && view.page.total > view.page.size ? `${view.page.from}` : '';
+    changeDetails({ pod: name === chosen ? '' : name, container: '', from: pinned });
   };
   return (
     <>
@@ -68,7 +66,7 @@ export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undef
         <>
           <Verdict view={view} />
           <ReplicaCards members={view.members} chosen={chosen} onChoose={choose} />
-          <Pager page={view.page} onTurn={setFrom} />
+          <Pager page={view.page} onTurn={(at) => changeDetails({ from: `${at}` })} />
           {member && <MemberPanel view={view} member={member} />}
           <Tabs view={view} tab={tab} />
         </>

@@ -50,6 +50,8 @@ test.each([
 function startOf(readyAfter: number, failures: { firstAfter: number; count: number }[] = []) {
   const at = (seconds: number) => ago(3600 - seconds);
   const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
     metadata: { name: 'db-0', uid: 'now', creationTimestamp: at(0) },
     spec: { containers: [{ name: 'c', readinessProbe: { periodSeconds: 5 } }] },
     status: {
@@ -59,6 +61,8 @@ function startOf(readyAfter: number, failures: { firstAfter: number; count: numb
     },
   };
   const events = failures.map(({ firstAfter, count }) => ({
+    apiVersion: 'v1',
+    kind: 'Event',
     metadata: {},
     involvedObject: { kind: 'Pod', name: 'db-0', uid: 'now' },
     reason: 'Unhealthy',
@@ -66,7 +70,7 @@ function startOf(readyAfter: number, failures: { firstAfter: number; count: numb
     lastTimestamp: at(readyAfter - 5),
     count,
   }));
-  const { startMs } = timingsOf([pod], GRACE_SECONDS, buildFacts({ events }));
+  const { startMs } = timingsOf([pod as Pod], GRACE_SECONDS, buildFacts({ events }));
   return startMs && startMs / 1000;
 }
 

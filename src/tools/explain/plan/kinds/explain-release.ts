@@ -13,7 +13,7 @@ import {
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { whyCommand } from '../command.ts';
 import { explainObject } from '../explain-any.ts';
-import type { ClusterFacts } from '../facts.ts';
+import { findNamed, type ClusterFacts } from '../facts.ts';
 import { makeReason, severityOf, type DerivedExplanation, type Reason } from '../reason.ts';
 
 /** `facts` are those of the release's namespace. */
@@ -69,8 +69,8 @@ function waitForClaim(claim: PersistentVolumeClaim, facts: ClusterFacts): Reason
   const uses = (spec: Pod['spec']) =>
     claimNames({ apiVersion: 'v1', kind: 'Pod', metadata: {}, spec }).includes(nameOf(claim));
   if (claim.status?.phase !== 'Pending' || facts.pods.some(({ spec }) => uses(spec))) return [];
-  const ofClaim = explainObject(claim, facts)?.severity ?? 'well';
-  if (!['well', 'waiting'].includes(ofClaim)) return waitFor(claim, facts);
+  const storageClass = findNamed(facts.storageClasses, claim.spec?.storageClassName ?? '');
+  if (storageClass?.volumeBindingMode !== 'WaitForFirstConsumer') return waitFor(claim, facts);
   const cronJob = facts.cronJobs?.find((one) => uses(podTemplateOf(one)?.spec));
   const user = cronJob ? `only the Jobs of ${wordOf(cronJob)} use it` : 'no pod uses it';
   return [

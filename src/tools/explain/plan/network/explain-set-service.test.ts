@@ -22,7 +22,11 @@ test('a missing governing Service is named beside other reasons, once a member r
 test('a set without members needs no Service', () => {
   const reasonFor = (replicas: number) => {
     const spec = { replicas, serviceName: 'db', selector: {}, template: {} };
-    return explainSetService(build('StatefulSet', 'db', { spec }), buildFacts({ services: [] }), true)?.reason;
+    return explainSetService(
+      build('StatefulSet', 'db', { spec }),
+      buildFacts({ services: [] }),
+      true,
+    )?.reason;
   };
   expect([reasonFor(1), reasonFor(0)]).toEqual(['ServiceMissing', undefined]);
 });

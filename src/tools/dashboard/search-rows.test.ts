@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { searchRows } from './search-rows.ts';
+import { search, searchRows } from './search-rows.ts';
 
 const rows = ['db', 'db-1', 'db-archive', 'ready', 'redis', 'redis-sessions', 'state'].map(
   (name) => ({
@@ -19,8 +19,26 @@ test.each([
   ['Ready', ['ready']],
   ['redis-2', ['redis']],
   ['redis-sessions-2', ['redis-sessions']],
+  ['shop/redis-2', ['redis']],
+  ['statefulset/state', ['state']],
+  ['sts/db-a', ['db-archive']],
+  ['pod/redis-2', ['redis']],
+  ['deployment/state', []],
+  ['staging/db', []],
   ['statefulset arch', ['db-archive']],
 ])('the search for %s finds %j', (text, names) => {
   const { exact, others } = searchRows(rows, text);
   expect([...exact, ...others].map(({ name }) => name)).toEqual(names);
 });
+
+test.each(['wiki', 'deployment/wiki', 'shop wiki', 'shop/wiki', 'pvc/files'])(
+  'the search for %s finds a volume, also by its user',
+  (text) => {
+    const claim = { kind: 'PersistentVolumeClaim', namespace: 'shop' };
+    const volumes = [
+      { ...claim, name: 'files', related: 'used by Deployment/wiki' },
+      { ...claim, name: 'data-db-0', related: 'used by StatefulSet/db' },
+    ];
+    expect(search(volumes, text, (row) => row)).toEqual([volumes[0]]);
+  },
+);

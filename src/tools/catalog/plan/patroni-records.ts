@@ -1,7 +1,7 @@
 // Recognizes the ConfigMaps or Endpoints in which Patroni records its leader and its configuration.
-import { matches, selectorFromMap } from '../../../../core/api/meta/labels.ts';
-import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { matches, selectorFromMap } from '../../../core/api/meta/labels.ts';
+import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 
 const SUFFIXES = ['', '-leader', '-config', '-sync', '-failover'];
 
