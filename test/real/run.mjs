@@ -52,9 +52,9 @@ if (values.help || !isValid) {
 /** Returns the exit code. */
 function run(command, args, env = {}) {
   const cwd = fileURLToPath(new URL('../..', import.meta.url));
-  return (
-    spawnSync(command, args, { cwd, env: { ...process.env, ...env }, stdio: 'inherit' }).status ?? 1
-  );
+  // Under npm, printed commands begin with npx, which would ask the registry in another folder.
+  const all = { ...process.env, npm_execpath: undefined, ...env };
+  return spawnSync(command, args, { cwd, env: all, stdio: 'inherit' }).status ?? 1;
 }
 
 // With several jobs, the scenarios that run side by side come first, on one more cluster.

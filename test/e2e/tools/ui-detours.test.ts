@@ -47,7 +47,10 @@ describeUnless(noPods ?? noBrowser, 'the dashboard, beside the straight path', (
     at = await TestPage.open(browser, ui.link);
     await ready('web');
   });
-  afterEach(() => expect(at.faults).toEqual([]));
+  afterEach(async () => {
+    await at.page.keyboard.press('Escape');
+    expect(at.faults).toEqual([]);
+  });
   afterAll(async () => {
     await stop?.();
     await server.dispose();
@@ -56,7 +59,7 @@ describeUnless(noPods ?? noBrowser, 'the dashboard, beside the straight path', (
 
   const ready = (name: string) => server.kubectl('rollout', 'status', `sts/${name}`);
   const dialog = () => at.page.getByRole('dialog');
-  const log = () => at.page.getByRole('log');
+  const log = () => at.page.getByRole('log', { name: 'Lines' });
   const run = () => dialog().getByRole('button').last().click();
   async function scaleBehindDialog(replicas: number) {
     await server.kubectl('scale', 'sts/web', `--replicas=${replicas}`);
@@ -73,7 +76,7 @@ describeUnless(noPods ?? noBrowser, 'the dashboard, beside the straight path', (
     await run();
     await at.sees(/is 3 now.*the preview was out of date/, dialog());
     await field.fill('3');
-    await at.sees(/is 3 now\. \S+ scale .*--replicas=3/, dialog());
+    await at.sees(/is 3 now\. .* scale .*--replicas=3/, dialog());
     await scaleBehindDialog(4);
     await run();
     await at.sees(/data could be lost.*data-web-3/, dialog());
@@ -85,7 +88,7 @@ describeUnless(noPods ?? noBrowser, 'the dashboard, beside the straight path', (
   });
 
   test('Undo shows only what has changed, and the log shows where a pod was replaced', async () => {
-    await at.mailbox('web-1').click();
+    await at.mailbox('web-1').getByRole('button').click();
     await at.sees(/^\S+ web-1 started$/, log());
     await server.apply(setOf('web', { replicas: 2, env: [{ name: 'A', value: 'b' }] }));
     await at.sees(/^\S+ web-1 started A new pod has replaced web-1\. \S+ web-1 started$/, log());
