@@ -142,7 +142,7 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...tools('backup', 'catalog', 'members', 'databases', 'stops', 'owners'),
   ],
   'tools/reassign': [...CLIENT, 'tools/owners'],
-  'tools/expand': [...WORKLOAD, ...tools('owners', 'backup/plan')],
+  'tools/expand': [...WORKLOAD, ...tools('catalog', 'owners', 'backup/plan')],
   'tools/lint': [...core('base', 'api'), 'cluster/apiserver', ...tools('catalog', 'owners/plan')],
   'tools/lint/render': LINT_INPUT,
   'tools/lint/repository': [...LINT_INPUT, ...cluster('host/directory', 'node/image/registry')],

@@ -2,6 +2,7 @@
 // that hangs. The same works with restic.
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
+import type { Browser } from 'playwright-core';
 import { expect } from 'vitest';
 import { startBrowser, startPage } from '../../bench/support/open-page.mjs';
 import { TestPage } from '../e2e/support/browser.ts';
@@ -9,9 +10,10 @@ import { MEMBER, ROWS, STOCK_DATABASES } from '../rows/stock-databases.ts';
 import { StockSet } from '../rows/stock-set.ts';
 import { startMinio } from '../third-party/minio/minio-server.ts';
 import { resticStorage, resticVariables } from './restic-storage.ts';
-import type { Scenario } from './scenario.ts';
+import type { Scenario, Stage } from './scenario.ts';
 
 const LOCATION = 's3://bucket/db';
+const DELETION = 'psql -h 127.0.0.1 -U postgres -c "delete from ledger where id = 7"';
 
 /** A way to the bucket. Once it is `silent`, it swallows everything from the first upload on. */
 async function startRelay(to: string) {
@@ -29,6 +31,19 @@ async function startRelay(to: string) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   relay.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   return relay;
+}
+
+/** The dashboard takes the credentials of a location from its environment. */
+async function pageWithRestic(
+  { cluster, namespace, directory, afterwards }: Stage,
+  browser: Browser,
+) {
+  const location = (await resticStorage(cluster)).locationOf(namespace.name);
+  const { kubeconfig } = cluster.api;
+  const env = { ...process.env, ...resticVariables([location]), KUBECONFIG: kubeconfig };
+  const ui = await startPage(['ui', '-n', namespace.name], { env, cwd: directory });
+  afterwards(() => ui.stop());
+  return { again: await TestPage.open(browser, ui.link), location };
 }
 
 export const dashboardBackupsScenario: Scenario = {
@@ -50,10 +65,7 @@ export const dashboardBackupsScenario: Scenario = {
     await db.create();
     const mark = await db.write();
     const deleteRow = async () => {
-      await namespace.shell(
-        MEMBER,
-        'psql -h 127.0.0.1 -U postgres -c "delete from ledger where id = 7"',
-      );
+      await namespace.shell(MEMBER, DELETION);
       expect(await db.count(mark)).toBe(ROWS - 1);
     };
 
@@ -97,14 +109,7 @@ export const dashboardBackupsScenario: Scenario = {
       expect(await db.count(mark)).toBe(ROWS);
       expect(at.faults).toEqual([]);
 
-      const location = (await resticStorage(cluster)).locationOf(namespace.name);
-      const ofRestic = { ...env, AWS_ENDPOINT_URL: undefined, ...resticVariables([location]) };
-      const second = await startPage(['ui', '-n', namespace.name], {
-        env: ofRestic,
-        cwd: directory,
-      });
-      afterwards(() => second.stop());
-      const again = await TestPage.open(browser, second.link);
+      const { again, location } = await pageWithRestic(stage, browser);
       await again.go(`StatefulSet/${namespace.name}/db/backups`);
       await again.act(again.button('Back up'), / backup restic:/, { Destination: location });
       await again.endsJob(/has succeeded/);

@@ -110,6 +110,10 @@ export async function restoreFrom(
   print(`restored ${what} from backup ${backup}${older}${existing}\n${undoText()}`);
   if (isolation) print(isolationText(isolation));
   if (member === undefined) print(readinessText(decision, options));
+  printToApplyAgain(result);
+}
+
+function printToApplyAgain(result: RestoreResult): void {
   if (result.toApplyAgain.length === 0) return;
   print(
     'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',

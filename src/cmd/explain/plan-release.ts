@@ -13,7 +13,7 @@ import { isHook } from '../../tools/lint/plan/application.ts';
 import type { UpgradeEffect } from '../../tools/lint/plan/effect/effect.ts';
 import { RECENT_HELM } from '../../tools/lint/plan/effect/helm-versions.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
-import { withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
+import { postponed, withForecastDeletions } from '../../tools/lint/plan/forecast-deletions.ts';
 import { identityOf } from '../../tools/lint/plan/object-names.ts';
 import {
   inputError,
@@ -117,7 +117,9 @@ async function forecastUpgrade(
     { manifests, hooks: upgraded.filter(isHook), isOnServer },
   );
   const ofRules = withForecastDeletions(result, forecasts, accepted);
-  const findings = forecasts.some(({ isInvalid }) => isInvalid) ? ofRules.map(postponed) : ofRules;
+  const findings = forecasts.some(({ isInvalid }) => isInvalid)
+    ? ofRules.map((one) => postponed(one, AFTER_REJECTIONS))
+    : ofRules;
   const shown = forecasts.map((one) => ({
     ...withStepsOf(findings.filter(isPrinted), one),
     fields: hidden(one.fields, secrets),
@@ -130,13 +132,8 @@ async function forecastUpgrade(
   };
 }
 
-/** The commands prepare an upgrade that would then fail, and most of them stop the application. */
-function postponed(finding: Finding): Finding {
-  const { solved: _solved, ...rest } = finding;
-  if (!finding.steps.some(({ commands }) => commands?.length)) return finding;
-  const how = 'Correct the objects that would be rejected first, and then plan the upgrade again.';
-  return { ...rest, steps: [{ how }] };
-}
+const AFTER_REJECTIONS =
+  'Correct the objects that would be rejected first, and then plan the upgrade again.';
 
 /** Refers to the findings whose commands the forecast assumes. Without any, a refusal is final. */
 function withStepsOf(findings: readonly Finding[], one: Forecast): Forecast {

@@ -64,10 +64,7 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
   if (kind === 'CustomResourceDefinition') return readForDefinitions(question);
   const unread: string[] = [];
   const selection = namespace === undefined ? {} : { namespace };
-  /**
-   * Lists a resource if the question needs it. `needers` are the other kinds whose explanations
-   * depend on this resource.
-   */
+  /** Lists a resource if it is asked about, or if the explanation of one of `needers` is. */
   const read = async <T extends KubernetesObject>(
     resource: ResourceDefinition<T>,
     ...needers: ExplainedKind[]
@@ -104,18 +101,16 @@ export async function readFactsForKind(question: FactsRequest): Promise<FactsRes
   const asked = base.facts.pods.filter(isWanted);
   const fills = readClaimUsage(client, asked.length > 0 ? asked : base.facts.pods);
   const sets = [...(plain ?? []), ...ordinal];
+  const pods = name === undefined ? base.facts.pods : asked;
   const { needed, ...more } = await allOf({
     needed: readNeededObjects(client, neededByAsked(question, { ...base.facts, ...lists, sets })),
     fills,
-    dataOutside: readDatabases(question, name === undefined ? base.facts.pods : asked),
+    dataOutside: readDatabases(question, pods),
     replicaLogs: WITH_DATABASES.includes(kind)
-      ? readReplicaLogs(client, { sets, pods: name === undefined ? base.facts.pods : asked })
+      ? readReplicaLogs(client, { sets, pods })
       : undefined,
     networkPolicies: lists.networkPolicies ?? readPolicies(question, sets),
-    coordination: readCoordination(client, {
-      sets,
-      pods: name === undefined ? base.facts.pods : asked,
-    }),
+    coordination: readCoordination(client, { sets, pods }),
     refusedPods: readRefusals(question, { ...base.facts, ...lists, sets }),
     roles: ordinal.some(isDividedSet) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),

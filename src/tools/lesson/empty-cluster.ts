@@ -87,7 +87,7 @@ export async function emptyCluster(stage: LessonObjects, initial: InitialState):
   const kinds = await kindsOf(client);
   const removeAll = async (wanted: readonly ResourceDefinition[]) => {
     let first: ReadonlySet<string> | undefined;
-    // What the cluster creates again at once is its own, unless a workload of the learner's needs it.
+    // What returns at once outside the learner's namespaces belongs to the cluster itself.
     const isLeft = ({ object }: Found) =>
       first?.has(uidOf(object)) !== false || !/^(kube-.*)?$/.test(namespaceOf(object));
     await stage.until('the objects of earlier experiments are gone', async () => {

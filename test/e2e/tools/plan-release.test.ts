@@ -58,7 +58,7 @@ async function installed(context: TestContext, ...values: string[]) {
     run,
     helm,
     /** Kills Helm while it waits for a pod, which no node runs. */
-    async killed(...args: string[]) {
+    killed: async (...args: string[]) => {
       const words = ['upgrade', '--install', 'db', path, '--wait', '--set=image=redis:7', ...args];
       const child = spawn('helm', words, { env: { ...process.env, ...env }, stdio: 'ignore' });
       const sets = async () => (await run('get', 'sts', '-o=yaml', ...args)).stdout;

@@ -162,7 +162,7 @@ describe('after kubectl apply', skipFor(noKubectl), () => {
     expect(stdout).toContain(
       'not validated by the API server: you have no permission to change it',
     );
-    expect(stdout).toContain('statefulset/web in default is unchanged');
+    expect(stdout).toContain('2 other objects are unchanged');
     expect(stdout).not.toContain('hunter');
   });
 });

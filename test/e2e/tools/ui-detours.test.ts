@@ -88,6 +88,7 @@ describeUnless(noPods ?? noBrowser, 'the dashboard, beside the straight path', (
   });
 
   test('Undo shows only what has changed, and the log shows where a pod was replaced', async () => {
+    await at.go('StatefulSet/default/web');
     await at.mailbox('web-1').getByRole('button').click();
     await at.sees(/^\S+ web-1 started$/, log());
     await server.apply(setOf('web', { replicas: 2, env: [{ name: 'A', value: 'b' }] }));

@@ -131,7 +131,10 @@ describeUnless(noBrowser, 'the page of the lesson, beside the straight path', ()
   test('an unknown address is not the summary, which says when there is nothing to explore', async () => {
     await guess('claims-remain', 'right');
     await at.sees('Right.');
-    await at.sees(/apply -f db\.yaml.* exec db-0 .*still here.* apply -f db\.yaml/, at.page.getByRole('log'));
+    await at.sees(
+      /apply -f db\.yaml.* exec db-0 .*still here.* apply -f db\.yaml/,
+      at.page.getByRole('log'),
+    );
     await at.go('learn/end');
     await at.sees('The cluster is empty now.');
     await at.isAccessible();

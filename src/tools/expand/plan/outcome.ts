@@ -4,6 +4,7 @@ import { helmReleaseOf } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { commandLines, commandOf, quotedCommand } from '../../../core/base/pure/command.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
+import { saveFirstText } from '../../catalog/plan/data/next-start.ts';
 import { fluxParentWarnings } from '../../owners/plan/flux-parents.ts';
 import { resumeCommands } from '../../owners/plan/suspension.ts';
 import type { Expansion, Obstacle } from './expansion.ts';
@@ -93,7 +94,7 @@ function restartProblem(growths: readonly Growth[]): Obstacle {
       : 'while all other members are ready, delete one pod, and run this command again when it is ready';
   return {
     message: `the file system of ${names} has not grown while mounted, so it needs a new pod`,
-    action: `${how}:${commandLines([deletion])}`,
+    action: `${saveFirstText(next.filter(isUp))}${how}:${commandLines([deletion])}`,
   };
 }
 

@@ -10,9 +10,15 @@ export function withHelmRemedies<T extends DerivedExplanation>(
   object: KubernetesObject,
   explained: T,
 ): T {
-  const viaHelm = (step: Step) => withUpgradeNote(withoutDirectChange(object, step));
+  return withSteps(explained, (step) => withUpgradeNote(withoutDirectChange(object, step)));
+}
+
+export function withSteps<T extends DerivedExplanation>(
+  explained: T,
+  revise: (step: Step) => Step,
+): T {
   const revised = (reasons: readonly Reason[]) =>
-    reasons.map((reason) => ({ ...reason, opens: reason.opens.map(viaHelm) }));
+    reasons.map((reason) => ({ ...reason, opens: reason.opens.map(revise) }));
   return {
     ...explained,
     waits: revised(explained.waits),

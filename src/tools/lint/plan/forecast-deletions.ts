@@ -1,6 +1,6 @@
 // In a cluster, the forecast knows which PVCs a set deletes. Its answer replaces that of the model,
 // which sees only two manifests.
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Change } from './change.ts';
 import { findingOf } from './find-problems.ts';
 import type { Acceptance, Finding } from './finding.ts';
@@ -13,6 +13,7 @@ interface SetForecast {
   readonly object: string;
   readonly namespace?: string;
   readonly deletedClaims?: readonly { name: string; cause: string; hasData: boolean }[];
+  readonly warnings?: readonly { readonly rule: string }[];
 }
 
 export function withForecastDeletions(
@@ -21,13 +22,14 @@ export function withForecastDeletions(
   accepted: readonly Acceptance[],
 ): Finding[] {
   const known = new Set<string>();
+  const forecastOf = (object: KubernetesObject) =>
+    forecasts.find(
+      (forecast) =>
+        forecast.object === `${object.kind}/${nameOf(object)}` &&
+        forecast.namespace === namespaceOf(object),
+    );
   const own = [...change.after.workloads].flatMap(([identity, { object }]) => {
-    const { deletedClaims } =
-      forecasts.find(
-        (forecast) =>
-          forecast.object === `${object.kind}/${nameOf(object)}` &&
-          forecast.namespace === namespaceOf(object),
-      ) ?? {};
+    const { deletedClaims } = forecastOf(object) ?? {};
     if (deletedClaims) known.add(identity);
     const lost = deletedClaims?.filter(({ cause, hasData }) => cause === 'retention' && hasData);
     if (!lost?.length) return [];
@@ -38,5 +40,17 @@ export function withForecastDeletions(
   const others = findings.filter(
     (finding) => !finding.isOfScaleDown || !known.has(identityOf(finding.object)),
   );
-  return [...own, ...others];
+  const isRefused = ({ object }: Finding) =>
+    forecastOf(object)?.warnings?.some(({ rule }) => rule === 'not-admitted');
+  return [...own, ...others.map((one) => (isRefused(one) ? postponed(one, AFTER_ADMISSION) : one))];
+}
+
+const AFTER_ADMISSION =
+  'First let the API server admit the next pod, and then plan the change again.';
+
+/** The commands prepare a change that would then fail, and most of them stop the application. */
+export function postponed(finding: Finding, how: string): Finding {
+  const { solved: _solved, ...rest } = finding;
+  if (!finding.steps.some(({ commands }) => commands?.length)) return finding;
+  return { ...rest, steps: [{ how }] };
 }

@@ -1,5 +1,7 @@
 // What a manifest shows about the stop and the next start of a database's container.
 import { defaultPullPolicy } from '../../../../core/api/core/pod/image-reference.ts';
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import { imageFamilyOf } from '../families.ts';
 import { parseImage } from '../image.ts';
 import { floatingTagOf } from '../versions.ts';
@@ -10,7 +12,8 @@ import { hasHiddenSettings } from './hidden-settings.ts';
 import { namedConfigOf } from './named-config.ts';
 import { keepsWritesInMemory, neverSaves } from './persistence.ts';
 import { commandLineOf } from './server-commands.ts';
-import { hasKnownImage, type DatabaseContainer } from './servers.ts';
+import { hasKnownImage, serversIn, type DatabaseContainer } from './servers.ts';
+import { podWorkloadOf } from './workload.ts';
 
 /** Whether each start may pull another major version, which need not open the files on the PVC. */
 export function followsReleases(server: DatabaseContainer): boolean {
@@ -30,6 +33,15 @@ export function followsReleases(server: DatabaseContainer): boolean {
 /** Whether the server depends on the save with which it stops, and visibly never gets SIGTERM. */
 export const losesKeysOnStop = (server: DatabaseContainer) =>
   hasPvc(server) && savesOnlySnapshots(server) && missesSignal(server);
+
+/** What has to precede the advice to delete these running pods. Empty if nothing has to. */
+export function saveFirstText(pods: readonly Pod[]): string {
+  const names = pods
+    .filter((pod) => serversIn(podWorkloadOf(pod), { objects: new Map() }).some(losesKeysOnStop))
+    .map(nameOf);
+  if (names.length === 0) return '';
+  return `first stop the clients of ${names.join(', ')} and run SAVE there, because its server gets no SIGTERM and would lose its newest keys; then `;
+}
 
 function savesOnlySnapshots(server: DatabaseContainer): boolean {
   const way = server.database.persistence?.ways.find(({ isContinuous }) => isContinuous);

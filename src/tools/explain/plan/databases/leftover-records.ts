@@ -1,4 +1,4 @@
-// Explains a Patroni that waits for ever, because its records have outlived the PVCs of its members.
+// Explains a Patroni that waits for ever, because its records have outlived all its PVCs.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';

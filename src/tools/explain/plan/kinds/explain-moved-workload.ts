@@ -14,7 +14,8 @@ export function explainWorkloadMove(workload: KubernetesObject): Reason | undefi
     if (!isStopped(workload)) return undefined;
     return makeReason('Moved', {
       message: 'a move has taken it to another cluster, so its pods must not start here',
-      opens: 'use the other cluster, return with `ordinal move --back`, or delete it and its PVCs',
+      opens:
+        'use the other cluster, return by repeating the command of the move with --back, or delete it and its PVCs',
     });
   }
   const state = isStopped(workload) ? ', and keeps it stopped here' : '';

@@ -38,7 +38,7 @@ export function explainMove(set: AnySet): Reason | undefined {
       'a move has taken its members to another cluster, and its PVCs here have old data' +
       (isApplied ? '; it was applied or scaled since then, but its pods must not start' : ''),
     opens:
-      'use the other cluster, return with `ordinal move --back`, or delete the set and its PVCs',
+      'use the other cluster, return by repeating the command of the move with --back, or delete the set and its PVCs',
   });
 }
 

@@ -25,9 +25,10 @@ import type { Plan, Snapshot } from '../../../../statefulset/controller/plan/sna
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import { explainLeftoverRecords } from '../databases/leftover-records.ts';
+import { withSaveFirst } from '../databases/save-first.ts';
 import { explainStrandedReplicas } from '../databases/stranded-replicas.ts';
 import type { ClusterFacts } from '../facts.ts';
-import { withHelmRemedies } from '../helm-remedies.ts';
+import { withHelmRemedies, withSteps } from '../helm-remedies.ts';
 import { explainDividedSet } from '../kinds/explain-divided.ts';
 import { explainCutOff } from '../network/cut-off-members.ts';
 import { explainPeerDnsWait } from '../network/explain-peers.ts';
@@ -77,7 +78,8 @@ export function explainSet(set: AnySet, facts: ClusterFacts): ExplainedSet {
     ...notesOnKeptClaims(set, facts),
     ...notesOnSetService(set, facts, explained.waits),
   ];
-  return withHelmRemedies(set, notes.length > 0 ? { ...explained, notes } : explained);
+  const safe = withSteps(explained, (step) => withSaveFirst(step, facts.pods));
+  return withHelmRemedies(set, notes.length > 0 ? { ...safe, notes } : safe);
 }
 
 /** Adds what endangers the data although all members may be ready. */
