@@ -1,10 +1,13 @@
 // Ctrl-C, SIGTERM and SIGHUP let a command clean up. A second Ctrl-C or SIGTERM ends it at once.
+import { closeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { OrdinalError } from '../core/base/errors.ts';
 import { type Warn } from '../core/base/pure/warning.ts';
 import { tellDashboard } from '../core/shell/dashboard-channel.ts';
 import { printMessage } from '../core/shell/terminal-message.ts';
 import { chosenWriter } from './chosen-cluster.ts';
+
+let isWatched = false;
 
 export function untilInterrupted(): AbortSignal {
   const controller = new AbortController();
@@ -14,13 +17,14 @@ export function untilInterrupted(): AbortSignal {
   // A second SIGHUP does not end the process, because both the shell and the kernel may send one
   // when a terminal is closed.
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt).on('SIGHUP', interrupt);
-  if ([0, 1, 2].some(isatty)) process.once('SIGHUP', () => process.once('exit', hangUp));
+  const terminals = [0, 1, 2].filter(isatty);
+  // At its exit, Node.js 20 crashes if it cannot restore the modes of a terminal that is gone.
+  if (!isWatched)
+    process.once('exit', () => {
+      for (const descriptor of terminals) if (!isatty(descriptor)) closeSync(descriptor);
+    });
+  isWatched = true;
   return controller.signal;
-}
-
-/** Node.js 20 crashes at its exit if it cannot restore the modes of a terminal that is gone. */
-function hangUp(): void {
-  process.removeAllListeners('SIGHUP').kill(process.pid, 'SIGHUP');
 }
 
 /** Prints a warning, and lets the command continue. */

@@ -34,15 +34,12 @@ async function startRelay(to: string) {
 }
 
 /** The dashboard takes the credentials of a location from its environment. */
-async function pageWithRestic(
-  { cluster, namespace, directory, afterwards }: Stage,
-  browser: Browser,
-) {
+async function pageWithRestic({ cluster, namespace, directory }: Stage, browser: Browser) {
   const location = (await resticStorage(cluster)).locationOf(namespace.name);
   const { kubeconfig } = cluster.api;
   const env = { ...process.env, ...resticVariables([location]), KUBECONFIG: kubeconfig };
   const ui = await startPage(['ui', '-n', namespace.name], { env, cwd: directory });
-  afterwards(() => ui.stop());
+  browser.once('disconnected', () => void ui.stop());
   return { again: await TestPage.open(browser, ui.link), location };
 }
 

@@ -8,3 +8,16 @@ test('escape codes from the cluster do not reach the terminal', () => {
   expect(text).not.toContain('\u001B');
   expect(text).toContain('\n  \\x1b]0;title\\x07\n');
 });
+
+const of = (name: string, fields: object[] = []) =>
+  ({ object: `Service/${name}`, change: fields.length > 0 ? 'update' : 'none', fields }) as never;
+
+test('several unchanged objects are counted', () => {
+  expect(forecastText([of('a')])).toBe('service/a is unchanged\n');
+  expect(forecastText([of('a'), of('b')])).toBe('2 objects are unchanged\n');
+});
+
+test('a difference late in a long value is shown', () => {
+  const [from, to] = ['born', 'Born'].map((word) => `${'x'.repeat(200)} ${word}`);
+  expect(forecastText([of('a', [{ field: 'f', from, to }])])).toMatch(/…x+ born\s+→\s+…x+ Born/);
+});

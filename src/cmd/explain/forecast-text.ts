@@ -57,16 +57,25 @@ const FIELDS_MAX = 12;
 
 function fieldText({ field, from, to }: FieldChange, immutable: readonly string[]): string {
   const mark = immutable.includes(field) ? ' (immutable)' : '';
-  return `${field}: ${valueText(from)} → ${valueText(to)}${mark}`;
+  return `${field}: ${differingParts(valueText(from), valueText(to)).join(' → ')}${mark}`;
 }
 
 const VALUE_MAX = 60;
 
 function valueText(value: Json | undefined): string {
   if (value === undefined) return 'none';
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
-  const line = text.replaceAll(/\s+/g, ' ');
-  return line.length > VALUE_MAX ? `${line.slice(0, VALUE_MAX)}…` : line;
+  return (typeof value === 'string' ? value : JSON.stringify(value)).replaceAll(/\s+/g, ' ');
+}
+
+/** Long values are cut so that their first difference is visible. */
+function differingParts(from: string, to: string): string[] {
+  let same = 0;
+  while (same < from.length && from[same] === to[same]) same++;
+  const start = same < VALUE_MAX || from === to ? 0 : same - VALUE_MAX / 2;
+  return [from, to].map((text) => {
+    const end = start + VALUE_MAX;
+    return `${start > 0 ? '…' : ''}${text.slice(start, end)}${text.length > end ? '…' : ''}`;
+  });
 }
 
 function rolloutLines(rollout: Rollout<string>, isAround: boolean): Line[] {

@@ -31,7 +31,7 @@ test.each([
   expect([...exact, ...others].map(({ name }) => name)).toEqual(names);
 });
 
-test.each(['wiki', 'deployment/wiki', 'shop wiki', 'shop/wiki', 'pvc/files'])(
+test.each(['wiki', 'deployment/wiki', 'deploy/wiki', 'shop wiki', 'shop/wiki', 'pvc/files'])(
   'the search for %s finds a volume, also by its user',
   (text) => {
     const claim = { kind: 'PersistentVolumeClaim', namespace: 'shop' };

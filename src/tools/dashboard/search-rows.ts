@@ -8,13 +8,18 @@ export interface Searchable extends Ref {
   readonly related?: string;
 }
 
-const SHORT_KINDS: Readonly<Record<string, string>> = {
-  StatefulSet: 'sts',
-  DaemonSet: 'ds',
-  Service: 'svc',
-  PersistentVolumeClaim: 'pvc',
-  PersistentVolume: 'pv',
-};
+const SHORT_KINDS = new Map([
+  ['sts', 'statefulset'],
+  ['oset', 'ordinalset'],
+  ['deploy', 'deployment'],
+  ['ds', 'daemonset'],
+  ['svc', 'service'],
+  ['pvc', 'persistentvolumeclaim'],
+  ['pv', 'persistentvolume'],
+]);
+
+const withFullKind = (word: string) =>
+  word.replace(/^\w+(?=\/)/, (short) => SHORT_KINDS.get(short) ?? short);
 
 /** What follows the name of a workload in the names of its pods. */
 const POD_SUFFIXES: Readonly<Record<string, RegExp>> = {
@@ -29,8 +34,9 @@ const POD_SUFFIXES: Readonly<Record<string, RegExp>> = {
 /** The word without a namespace or a kind in front of it, if that fits the row. */
 function nameIn({ kind, namespace }: Searchable, word: string): string {
   const [prefix = '', name] = word.split('/');
-  const own = [namespace, SHORT_KINDS[kind], ...(kind in POD_SUFFIXES ? ['pod'] : [])];
-  const fits = own.includes(prefix) || `${kind.toLowerCase()}s`.startsWith(prefix);
+  const own = [namespace, ...(kind in POD_SUFFIXES ? ['pod'] : [])];
+  const fits =
+    own.includes(prefix) || `${kind.toLowerCase()}s`.startsWith(SHORT_KINDS.get(prefix) ?? prefix);
   return name !== undefined && fits ? name : word;
 }
 
@@ -54,7 +60,7 @@ export function searchRows<T extends Searchable>(
   const names = words.filter((word) => rows.some((row) => hasName(row, word)));
   const matches = (row: T, word: string) =>
     `${row.namespace}/${row.name}`.includes(word) ||
-    `${row.name} ${row.related?.toLowerCase() ?? ''}`.includes(nameIn(row, word)) ||
+    `${row.name} ${row.related?.toLowerCase() ?? ''}`.includes(withFullKind(nameIn(row, word))) ||
     (!names.includes(word) &&
       (hasPod(row, word) || `${row.kind} ${row.line ?? ''}`.toLowerCase().includes(word)));
   const found = rows.filter((row) => words.every((word) => matches(row, word)));

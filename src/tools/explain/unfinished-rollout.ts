@@ -26,7 +26,10 @@ interface Context {
 export async function notesOnUnchangedSet(set: AnySet, context: Context) {
   const missing = await readMissingClaimWarnings(context.client, [set]);
   const warnings = missing.map((text) => asWarning('missing-claim', text));
-  const notes = [...(await notesOnRollout(set, context)), ...warnings];
+  const { replicas = 0, updatedReplicas = 0 } = set.status ?? {};
+  const isHeld = set.spec?.paused === true && updatedReplicas < replicas;
+  const pause = isHeld ? [`it is paused, with ${updatedReplicas} of ${replicas} pods updated`] : [];
+  const notes = [...pause, ...(await notesOnRollout(set, context)), ...warnings];
   return { ...(notes.length > 0 && { notes }), ...(warnings.length > 0 && { warnings }) };
 }
 

@@ -72,8 +72,7 @@ test('lint fails a chart whose new version switches persistence off by default',
   expect(await runCommand(['helm', 'install', 'db', old, key], { env })).toMatchObject({ code: 0 });
   const planned = await run('plan', '--release', 'db', '--chart', next);
   expect(planned.code, planned.stderr).toBe(2);
-  expect(planned.stdout).toMatch(/^\d objects are unchanged$/m);
-  expect(planned.stdout).not.toContain('secret/db in default');
+  expect(planned.stdout).toContain('secret/db in default is unchanged');
   expect(planned.stdout).toContain(
     'persistentvolumeclaim/db in default leaves the release, and will be deleted',
   );

@@ -60,6 +60,8 @@ const names: readonly Problem[] = [
   })),
   {
     name: 'policy-without-dns',
+    // The network of the real cluster enforces no policy.
+    needsEmbeddedCluster: true,
     reasons: ['PolicyCutsOff'],
     says: [/NetworkPolicy closed cuts db-0 off from DNS/],
     async cause({ db, namespace }) {

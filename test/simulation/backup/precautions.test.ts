@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { notInstalled, skipFor } from '../../../src/cluster/node/runtime/skip-reasons.fixture.ts';
+import { isSet } from '../../../src/core/api/ordinal/any-set.ts';
 import { dataRecordAnnotations } from '../../../src/core/api/ordinal/data-records.ts';
 import { operationContextOf } from '../../../src/core/volume-copy/operation-context.ts';
 import { decideRestore } from '../../../src/tools/backup/restore/plan/decide-restore.ts';
@@ -42,6 +43,8 @@ interface Row {
   readonly options: Partial<RestoreOptions>;
   /** Replaces what the earlier steps of the restore have found. */
   readonly prepared?: Partial<PreparedRestore>;
+  /** Pod fields that a later Kubernetes has put into the backup. */
+  readonly laterFields?: object;
   readonly outcome: RegExp;
 }
 
@@ -274,6 +277,12 @@ const ROWS: readonly Row[] = [
     options: COPY,
     outcome: refusalWith('contains the cluster IP of Service default/queue'),
   },
+  {
+    title: 'a pod field that the cluster would drop is a loss',
+    laterFields: { podNetwork: 'Isolated' },
+    options: COPY,
+    outcome: refusalWith('would lose spec.template.spec.podNetwork'),
+  },
 ];
 
 /** Takes the steps of a restore up to its precautions, and returns only what those report. */
@@ -286,6 +295,8 @@ function outcomeOf(app: SmallApplication, row: Omit<Row, 'title' | 'outcome'>): 
     const decision = decideRestore(request, await readFacts(cluster.client, request, source));
     const quiet = operationContextOf(options);
     const prepared = await fitToTarget(cluster, { source, decision, options }, quiet);
+    for (const set of prepared.parts.flatMap(({ objects }) => objects).filter(isSet))
+      Object.assign(set.spec!.template.spec!, row.laterFields);
     await takePrecautions(cluster, { ...prepared, ...row.prepared }, { ...quiet, warn });
   });
 }

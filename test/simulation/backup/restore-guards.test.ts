@@ -10,6 +10,7 @@ import { planInPlace } from '../../../src/tools/backup/restore/in-place/in-place
 import { previousData } from '../../../src/tools/backup/restore/in-place/previous-data.ts';
 import { replaceData } from '../../../src/tools/backup/restore/in-place/replace-data.ts';
 import type { RestoreOptions } from '../../../src/tools/backup/restore/request/restore-options.ts';
+import { previewRestore } from '../../../src/tools/backup/restore/restore-preview.ts';
 import { planRestore } from '../../../src/tools/backup/restore/restore.ts';
 import { reassignVolume } from '../../../src/tools/reassign/reassign-volume.ts';
 import { pluralOf } from './site.ts';
@@ -83,6 +84,8 @@ interface Story {
   readonly faults?: (app: SmallApplication) => Faults;
   readonly options?: Partial<RestoreOptions>;
   readonly refusal: string;
+  /** Only a write or a look into the volume shows it, so a dry run passes. */
+  readonly isLate?: true;
 }
 
 const IN_PLACE: Record<string, Story> = {
@@ -171,6 +174,7 @@ const IN_PLACE: Record<string, Story> = {
   "the volume has a neighbour's files beside the application's subPath": {
     shape: { isShared: true, pod: { containers: containersOf('db:1', { subPath: 'wiki' }) } },
     refusal: 'would also replace "table"',
+    isLate: true,
   },
   'an interrupted restore has begun with another backup': {
     async since(app) {
@@ -211,8 +215,13 @@ const IN_PLACE: Record<string, Story> = {
     refusal: 'is unreachable',
   },
   'the present data cannot be stored': {
-    options: { previousTo: '/dev/null/backups' },
+    options: { previousTo: '/proc/none/backups' },
     refusal: 'the present data cannot be stored',
+    isLate: true,
+  },
+  'the location for the present data is below a file': {
+    options: { previousTo: '/dev/null/backups' },
+    refusal: '/dev/null is a file',
   },
   'the present data would be stored in another format': {
     options: { previousTo: 'restic:' },
@@ -255,16 +264,20 @@ const MISSING: Record<string, Story> = {
 describe.skipIf(!hasGnuTar)('a restore', () => {
   test.for(Object.keys(IN_PLACE))('in place leaves the present data if %s', (title) =>
     play(async (app) => {
-      const { shape, since, faults, options, refusal } = IN_PLACE[title]!;
+      const { shape, since, faults, options, refusal, isLate } = IN_PLACE[title]!;
       await app.start(shape);
       await app.backUp();
       const table = join(await app.site.directoryOf('default', nameOf(CLAIM)), 'table');
       await since?.(app);
       await app.settle();
-      const outcome = await app.restore(
-        { inPlace: true, set: 'sts/db', ...options },
-        faults?.(app),
-      );
+      const wanted = { inPlace: true, set: 'sts/db', ...options };
+      if (!faults && !isLate) {
+        const dryRun = app.run(({ cluster, work }) =>
+          previewRestore(cluster, { from: app.location, ...wanted, ...work }),
+        );
+        expect(await dryRun, 'the dry run').toMatch(refusalWith(refusal));
+      }
+      const outcome = await app.restore(wanted, faults?.(app));
       expect(outcome).toMatch(refusalWith(refusal));
       expect(readFileSync(table, 'utf8')).toBe('new');
     }),

@@ -135,7 +135,8 @@ function ActionForm({ request, close }: { request: ActionRequest; close: () => v
   const [action, setAction] = useState(request.action);
   const { unconfirmed = [], round, run, forget, ...state } = useRun(request, close);
   const { output, error, isRunning, isDone } = state;
-  const asked = useTopic('preview', { ...action, round });
+  const question = { ...action, round };
+  const asked = useTopic('preview', question);
   // The answer for earlier values would be wrong for these.
   const { data: preview, error: fault } = asked.isStale ? NOT_ANSWERED : asked;
   const { doubts = [] } = preview ?? {};

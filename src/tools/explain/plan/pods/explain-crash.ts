@@ -9,7 +9,7 @@ import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { latestSignOf } from '../../../catalog/plan/log-signs.ts';
 import { kubectl, logsCommand } from '../command.ts';
-import { findNamed, logKey, newestWarning, type ClusterFacts } from '../facts.ts';
+import { logKey, newestWarning, type ClusterFacts } from '../facts.ts';
 import { missesClusterDns } from '../network/failed-lookups.ts';
 import { makeReason, type Reason } from '../reason.ts';
 import { explainFullClaims, possiblyFullClaims } from '../volumes/explain-full-volume.ts';
@@ -37,7 +37,7 @@ const NEVER_RAN = ['StartError', 'ContainerCannotRun'];
 export function explainCrash(pod: Pod, status: ContainerStatus, facts: ClusterFacts): Reason {
   const { name, state, lastState, restartCount } = status;
   const ended = state?.terminated ?? lastState?.terminated;
-  if (ended && hasEndedWithNode(pod, ended, facts)) {
+  if (ended && hasEndedWithNode(pod, ended) && isResuming(pod, facts)) {
     const message = `container ${name} has stopped together with its node, and starts again`;
     return makeReason('ContainerResumes', { message, opensAt: nextStart(status), byItself: true });
   }
@@ -71,17 +71,26 @@ export const wasLostWithNode = ({ reason = '' }: ContainerStateTerminated) =>
 /** How long a node that has returned may take to start its containers again. */
 const RESUMING_MS_MAX = 120_000;
 
-/** Whether the container has not run since its node returned, as after `ordinal down` and `up`. */
-function hasEndedWithNode(pod: Pod, ended: ContainerStateTerminated, facts: ClusterFacts): boolean {
-  const ready = findCondition(
-    findNamed(facts.nodes, pod.spec?.nodeName ?? '')?.status?.conditions,
-    'Ready',
+/** Times in the API are whole seconds, and a kubelet reports a little late. */
+const SLACK_MS = 2000;
+
+const sandboxChangeMs = ({ status }: Pod) =>
+  parseTime(findCondition(status?.conditions, 'PodReadyToStartContainers')?.lastTransitionTime) ??
+  NaN;
+
+/** The pod has lost its sandbox as well, as between `ordinal down` and `up`. That is no crash. */
+export function hasEndedWithNode(pod: Pod, ended: ContainerStateTerminated): boolean {
+  const [startedMs = NaN, finishedMs = NaN] = [ended.startedAt, ended.finishedAt].map(parseTime);
+  const changedMs = sandboxChangeMs(pod);
+  return (
+    wasLostWithNode(ended) ||
+    (changedMs > startedMs + SLACK_MS && changedMs + SLACK_MS >= finishedMs)
   );
-  const backMs = ready?.status === 'True' ? parseTime(ready.lastTransitionTime) : undefined;
-  if (backMs === undefined || (pod.spec?.restartPolicy ?? 'Always') !== 'Always') return false;
-  const isOlder = (parseTime(ended.startedAt) ?? Infinity) < backMs;
-  return facts.nowMs - backMs < RESUMING_MS_MAX && (isOlder || wasLostWithNode(ended));
 }
+
+const isResuming = (pod: Pod, { nowMs }: ClusterFacts) =>
+  (pod.spec?.restartPolicy ?? 'Always') === 'Always' &&
+  nowMs - sandboxChangeMs(pod) < RESUMING_MS_MAX;
 
 /**
  * The thresholds at which a running container counts as crash-looping. It runs between two crashes,
@@ -97,7 +106,7 @@ export function explainCrashLoops(pod: Pod, facts: ClusterFacts): Reason[] {
       facts.nowMs - startedMs < CRASH_LOOP_THRESHOLDS.runsMs &&
       restartCount >= CRASH_LOOP_THRESHOLDS.restartsMin;
     const ended = lastState?.terminated;
-    if (!isFresh || !ended || wasLostWithNode(ended)) return [];
+    if (!isFresh || !ended || hasEndedWithNode(pod, ended)) return [];
     if (ended.exitCode === 0 && !killingProbe(pod, status, facts)) return [];
     return makeReason('ContainerRestarts', {
       message:

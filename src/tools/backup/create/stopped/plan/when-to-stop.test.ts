@@ -97,6 +97,7 @@ test('a healthy member is not copied on trial, and saves its keys after the copy
     'lacksOtherMembers',
     'isStrandedAtStop',
     'savesKeys',
+    'losesLastWrites',
     'forgetsKeys',
   ]);
 });
