@@ -10,10 +10,12 @@ const RELEASE_SEEDS = [5, 10, 15, 20];
 const APPLICATION_SEEDS = [4, 9, 14];
 /** A Job begins on the PVC of a set while the release is checked. */
 const NEW_JOB_SEED = 2219;
+/** A command is suspended before its checks, and wakes while another one stops the workloads. */
+const LATE_BEGINNER_SEED = 2734;
 /** Draws an OrdinalSet of two members with hooks and a budget. */
 const SWEPT_SEED = 51;
 
-test.each([...seeds, ...RELEASE_SEEDS, ...APPLICATION_SEEDS, NEW_JOB_SEED])(
+test.each([...seeds, ...RELEASE_SEEDS, ...APPLICATION_SEEDS, NEW_JOB_SEED, LATE_BEGINNER_SEED])(
   'seed %i: no write is lost, no ordinal runs twice, budgets hold',
   async (seed) => {
     expect((await runMove(seed)).violation).toBeUndefined();

@@ -6,6 +6,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,
   COPY_OF_ANNOTATION,
+  moveRecordOf,
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
   type ReleaseMove,
@@ -21,6 +22,7 @@ import { findOwners } from '../../owners/find-owners.ts';
 import { isSuspended, suspendCommands } from '../../owners/plan/suspension.ts';
 import type { CheckOptions } from '../begin.ts';
 import { copyRequestsOf, type CopyRoute } from '../copy-order.ts';
+import { moveBusyError } from '../lock.ts';
 import { refuseLostDatabases } from '../lost-databases.ts';
 import { refusal, type MoveRequest } from '../move-state.ts';
 import { configConcern } from '../plan/concerns.ts';
@@ -86,6 +88,9 @@ export async function checkGroup(
 ): Promise<CheckedGroup> {
   const { from, to } = request;
   const { operations, demand, storageClass, isReversal } = options;
+  // A command that was suspended finds only those workloads that its successor has not stopped.
+  if (!isReversal && moveRecordOf(content.carrier))
+    throw moveBusyError(carrierNameOf(request.name));
   const survey = await surveyGroup(request, content);
   const { source, target } = survey;
   const obstacle = groupObstacleOf(survey, options);
