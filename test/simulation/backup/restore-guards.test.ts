@@ -300,9 +300,10 @@ describe.skipIf(!hasGnuTar)('a restore', () => {
       await app.backUp();
       await app.remove(app.set);
       const methods = new Set<string>();
-      expect(await app.restore({}, { admit: ({ method }) => void methods.add(method) })).toMatch(
-        refusalWith('already exist'),
-      );
+      const admit: Faults['admit'] = ({ method, query }) => {
+        if (!query?.['dryRun']) methods.add(method);
+      };
+      expect(await app.restore({}, { admit })).toMatch(refusalWith('already exist'));
       expect([...methods]).toEqual(['GET']);
     }));
 
