@@ -1,9 +1,10 @@
 // Seeded sequences of edits to the lists of a pod template. Each version of the template is valid.
+import { DEFAULT_VERSION } from '../../../src/core/api/emulated-version.ts';
 import type { PodSpec } from '../../../src/core/api/generated/types.ts';
 import { jsonEqual } from '../../../src/core/api/meta/json-equal.ts';
 import { mergeRule } from '../../../src/core/api/meta/merge-keys.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../src/core/api/meta/object.ts';
-import { builtinTypes, type TypeRef } from '../../../src/core/api/meta/type-model.ts';
+import { typesAt, type TypeRef } from '../../../src/core/api/meta/type-model.ts';
 import { seededRandom, type Random } from '../../../src/core/base/random.ts';
 import { emptyTemplate, LISTS, UNEDITED_LISTS, type ListOfTemplate } from './list-items.ts';
 
@@ -37,16 +38,18 @@ const EDITS_IN_A_STEP = 6;
 
 function placesIn(parent: Json | undefined, type: TypeRef): Place[] {
   if (type.form !== 'object' || !isJsonObject(parent)) return [];
-  return [...builtinTypes.type(type.name)!.fields].flatMap(([field, { type: inner }]) => {
-    const name = `${type.name}.${field}`;
-    if (inner.form !== 'list') return placesIn(parent[field], inner);
-    if (name in UNEDITED_LISTS) return [];
-    const list = LISTS[name];
-    if (!list) throw new Error(`list-items.ts has no item for ${name}`);
-    const mergeKey = mergeRule(type.name, field)?.key;
-    const place = { ...list, name, parent, field, itemType: inner.item, mergeKey };
-    return [place, ...itemsAt(place).flatMap((item) => placesIn(item, inner.item))];
-  });
+  return [...typesAt(DEFAULT_VERSION).type(type.name)!.fields].flatMap(
+    ([field, { type: inner }]) => {
+      const name = `${type.name}.${field}`;
+      if (inner.form !== 'list') return placesIn(parent[field], inner);
+      if (name in UNEDITED_LISTS) return [];
+      const list = LISTS[name];
+      if (!list) throw new Error(`list-items.ts has no item for ${name}`);
+      const mergeKey = mergeRule(type.name, field)?.key;
+      const place = { ...list, name, parent, field, itemType: inner.item, mergeKey };
+      return [place, ...itemsAt(place).flatMap((item) => placesIn(item, inner.item))];
+    },
+  );
 }
 
 const itemsAt = ({ parent, field }: Place) => (parent[field] ?? []) as Json[];
