@@ -52,9 +52,10 @@ export const questionScenarios: readonly Scenario[] = [
       await db.progress('Complete');
       await db.apply({ pod: INVALID });
       await db.progress('InvalidSpec');
-      // A stalled set keeps the PVC, so there is nothing to ask.
+      // A stalled set keeps the PVC for now, so there is nothing to ask, and nothing to promise.
       const scaled = await runOrdinal(stage, 'scale', db.word, '--replicas=2');
-      expect(scaled).toMatchObject({ code: 0, stderr: expect.stringMatching(/remain.*data-db-2/) });
+      expect(scaled.code).toBe(0);
+      expect(scaled.stderr).toMatch(/data-db-2 remains during the stall, but whenScaled: Delete/);
       await db.running([0, 1]);
 
       await db.apply({ spec: { replicas: 1 }, version: '2' });
