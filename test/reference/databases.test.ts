@@ -41,8 +41,9 @@ Zalando (Spilo) and Crunchy Data. A change of family is an error if the new imag
 files elsewhere on the volume, or lacks the configuration that Bitnami's PostgreSQL keeps outside
 them. Otherwise it is a warning. An image of the same name from an unknown registry counts as a copy.
 
-The rule also warns if the tags of PostgreSQL show another distribution or release, such as \`16-bullseye\` and \`16-bookworm\`. Another C library may sort
-text differently, so the indexes have to be rebuilt. A tag that names no release of Debian counts as equal to any.`;
+The rule also warns if the tags of PostgreSQL show another distribution or release, such as
+\`16-bullseye\` and \`16-bookworm\`. Another C library may sort text differently, so the indexes have
+to be rebuilt. A tag that names no release of Debian counts as equal to any.`;
 
 const OPERATORS = `The tables describe operators with their default settings. Where no reaction to a version is
 listed, the operator only replaces the image, and the table above applies. Removing a resource is an
