@@ -69,6 +69,7 @@ const names: readonly Problem[] = [
       const container = probing(
         `timeout 3 getent hosts ${host} || timeout 3 nslookup -type=a ${host}`,
       );
+      await namespace.apply([headlessService('db')]);
       await db.start(1, { ...STS, container });
       const spec = { podSelector: {}, policyTypes: ['Egress'] };
       const kind = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy' };
