@@ -39,7 +39,8 @@ server of MongoDB uses \`/data/configdb\`. For \`postgres:latest\`, the director
 const FAMILIES = `The rule \`image-replaced\` tells the official images from Docker's hardened ones and those of Bitnami, Red Hat, Percona,
 Zalando (Spilo) and Crunchy Data. A change of family is an error if the new image looks for the
 files elsewhere on the volume, or lacks the configuration that Bitnami's PostgreSQL keeps outside
-them. Otherwise it is a warning. An image of the same name from an unknown registry counts as a copy.
+them. Otherwise it is a warning. An image of the same name from an unknown registry counts as a
+copy.
 
 The rule also warns if the tags of PostgreSQL show another distribution or release, such as
 \`16-bullseye\` and \`16-bookworm\`. Another C library may sort text differently, so the indexes have
