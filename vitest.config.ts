@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { longestFirst } from './test/support/longest-first.ts';
 import { skipReporter } from './test/support/skip-reporter.ts';
 
 /** Each needs a process of its own. */
@@ -33,23 +34,26 @@ const LONG_ALONE = [
 /** They are slow, and seldom affected by a change. CI's ordinary run leaves them out. */
 const NIGHTLY = [
   'src/cluster/node/image/store/{crash,random-layers}.test.ts',
+  'src/cluster/node/runtime/sandbox/sandbox-runtime.test.ts',
   'test/applications/others.test.ts',
   'test/ci/interrupted.test.ts',
   'test/databases/mongodb/model.test.ts',
   'test/e2e/api/{bad-input,custom-resources,rbac}.test.ts',
   'test/e2e/clients/{helm,kubectl-{api,create,objects,streams,versions,workloads}}.test.ts',
   'test/e2e/guides/*.test.ts',
-  'test/e2e/lifecycle/{container,survival}.test.ts',
+  'test/e2e/lifecycle/{again,container,copied-data,one-owner,stopping,sudo,survival,user-files}.test.ts',
   'test/e2e/network/{egress,egress-survival,ingress,link,link-machines,policies,services}.test.ts',
   'test/e2e/nodes/{breakage,image-command,images,monitoring,nodes,pods,process-runtime}.test.ts',
   'test/e2e/package/{examples,operator-new}.test.ts',
   'test/e2e/sets/{cassandra,controller-image,controller-push,fencing,install,postgresql,several-clusters}.test.ts',
   'test/e2e/tools/{check,later-fields,learn,move-release,plan-release,ui,ui-access,ui-answers,ui-detours}.test.ts',
-  'test/e2e/tools/ui-learn-{actions,detours}.test.ts',
+  'test/e2e/tools/{restored-password,ui-learn-actions,ui-learn-detours}.test.ts',
   'test/e2e/volumes/{cloud-disks,data-folders,volume-crashes,volumes}.test.ts',
   'test/exhaustive/exhaustive.test.ts',
   'test/fields/{cassandra,mongodb}.test.ts',
-  'test/simulation/{apps/apps,backup/ordinary-year,move/move,quorum/wrong-planners}.test.ts',
+  'test/simulation/{apps/apps,divided/random-run,divided/stories,mistakes/mistakes,move/move}.test.ts',
+  'test/simulation/backup/{direction,ordinary-year,restored-rollouts}.test.ts',
+  'test/simulation/quorum/{blocked-verification,offline-stories,wrong-planners}.test.ts',
   'test/third-party/{github/action,helm/predictions,integrations/cluster,integrations/stopped-alerts}.test.ts',
 ];
 
@@ -84,6 +88,15 @@ const MAIN_PATHS = [
   'test/e2e/tools/{lint,main-paths,move,pasted-advice,plan,ui-learn,why}.test.ts',
 ];
 
+/** Each takes minutes, so it would keep one core busy after all others have ended. */
+const LONGEST = [
+  'test/applications/others.test.ts',
+  'test/applications/quick.test.ts',
+  'test/scenarios/quick.test.ts',
+  'test/simulation/move/move.test.ts',
+  'test/sound/table.test.ts',
+];
+
 /** Files share what their worker has loaded: loading took longer than most tests do. */
 const project = (name: string, include: string[], exclude: string[] = [], isolate = false) => ({
   extends: true as const,
@@ -104,6 +117,7 @@ export default defineConfig({
     expect: { poll: { timeout: 20_000 } },
     // Tests with pods mostly wait, so three workers suit two cores.
     maxWorkers: 3,
+    sequence: { sequencer: longestFirst(LONGEST) },
     experimental: { viteModuleRunner: needsVite, nodeLoader: false },
     reporters: [
       'default',
