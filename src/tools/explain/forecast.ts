@@ -25,6 +25,7 @@ import { reviewNextPods, withLostDatabases, withWarnings } from './forecast-stop
 import type { ClusterFacts } from './plan/facts.ts';
 import type { SetForecast } from './plan/forecast/forecast-set.ts';
 import type { ConfigKey } from './plan/forecast/start-time-config.ts';
+import { isOnlyExpanded } from './plan/forecast/stored-change.ts';
 import { immutableChanges } from './plan/forecast/workarounds.ts';
 import type { Step } from './plan/reason.ts';
 import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
@@ -289,11 +290,10 @@ async function forecastEffects(
   }
   const { facts } = await readClusterFacts({ client, namespace, nowMs, forPodsToCome: true });
   const { warnings, refusedPods } = await reviewNextPods(client, replacement, facts);
-  const change = {
-    live,
-    wanted: refusal === undefined ? wanted : asRecreated(placed, nowMs),
-    given,
-  };
+  const isKept =
+    refusal === undefined ||
+    isOnlyExpanded({ live: kindOfSet.read(live!), wanted: kindOfSet.read(wanted), given }, facts);
+  const change = { live, wanted: isKept ? wanted : asRecreated(placed, nowMs), given };
   const ofSet = await forecastSetChange(change, {
     client,
     kind: kindOfSet,

@@ -286,8 +286,20 @@ async function orNothing(request: Promise<unknown>): Promise<KubernetesObject | 
   }
 }
 
+/** Drops empty lists and rewrites quantities as the server does, unless a field is unknown. */
+function asStored(object: JsonObject): JsonObject {
+  const type = builtinKindOf(object as unknown as KubernetesObject);
+  try {
+    const decoded = type === undefined ? undefined : decodeObject(object, { type });
+    return decoded?.problems.length === 0 ? decoded.object : object;
+  } catch (error) {
+    if (error instanceof DecodeError) return object;
+    throw error;
+  }
+}
+
 function withDefaults(object: JsonObject, nowMs: number): KubernetesObject {
-  const copy = structuredClone(object) as unknown as KubernetesObject;
+  const copy = structuredClone(asStored(object)) as unknown as KubernetesObject;
   if (copy.kind === 'StatefulSet' && copy.apiVersion === 'apps/v1') {
     const context = {
       featureGates: new Map(),

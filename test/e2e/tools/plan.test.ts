@@ -110,6 +110,21 @@ describe('after kubectl apply', skipFor(noKubectl), () => {
     expect(set?.fields.map(({ field }) => field).join()).toMatch(/template.metadata.annotations/);
   });
 
+  test('the forecast of an expanded set keeps what was changed by hand', async () => {
+    const text = (size: string) => `${manifest([]).replaceAll('web', 'grown')}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: ${size}}}}`;
+    await apply(text('1Gi'));
+    const body = { metadata: { labels: { by: 'hand' } }, spec: { replicas: 3 } };
+    const name = { namespace: 'default', name: 'grown' };
+    await plane.client.resource(statefulSets).patch(name, { type: 'merge', body });
+    const [, set] = await plan(text('2Gi'));
+    expect(set?.wayAround?.[0]?.commands).toEqual([expect.stringContaining('ordinal expand')]);
+    expect(set?.rollout?.replicas).toBe(3);
+    expect(set?.fields).toMatchObject([{ from: '1Gi', to: '2Gi' }]);
+  });
+
   test('names the field of an invalid quantity', async () => {
     const stdin =
       '{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, spec: {resources: {requests: {storage: 10GB}}}}';

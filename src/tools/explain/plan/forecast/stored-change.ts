@@ -49,6 +49,17 @@ export function storedChange({ live, wanted, given }: SetChange, read: ClusterFa
   };
 }
 
+/** Whether the steps for a rejected change keep the set, with what other writers have added. */
+export function isOnlyExpanded(
+  { live, wanted, given }: SetChange & { readonly live: AnySet },
+  facts: ClusterFacts,
+): boolean {
+  const steps = given ?? workaroundFor({ live, wanted }, withAssumedObjects(live, facts));
+  const commands = steps.flatMap((step) => step.commands);
+  const { expandsSet, deletesSet } = effectOnSet(commands, live);
+  return expandsSet && !deletesSet;
+}
+
 /** `ordinals.start` gets its default only when `ordinals` has another field. */
 const isDefaultStart = ({ field, from = 0, to = 0 }: FieldChange) =>
   field === 'spec.ordinals.start' && from === to;
