@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../core/base/clock.ts';
 import { commandRunner, missingTools, type CommandRunner } from '../runtime/command-runner.ts';
 import { probeSandbox } from '../runtime/sandbox/probe-sandbox.ts';
@@ -145,6 +145,31 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     expect(await mebibytes(path)).toBe(80);
     expect(await inside(`cat ${path}/file`)).toBe('kept');
     await disks.remove(path);
+  });
+
+  test('ext4 grows for the next pod, although the old mount outlives its pod', async () => {
+    const path = join(root, 'lingering');
+    // The process that keeps the old mount ends when the next mount begins to wait for that.
+    const clock = Object.create(systemClock, {
+      schedule: {
+        value: (delayMs: number, callback: () => void) => {
+          user.kill('SIGKILL');
+          return systemClock.schedule(delayMs, callback);
+        },
+      },
+    });
+    const own = createVolumeDisks({ ...common, clock, runner, growsMountedExt4: true, hasXfs });
+    await own.create(path, 32 * MIB);
+    await own.attach(path, 'ext4', 'one');
+    const script = `cd ${path}; echo ready; exec sleep infinity`;
+    const user = spawn('nsenter', ['--target', `${holder.pid}`, '--mount', 'sh', '-c', script]);
+    onTestFinished(() => void user.kill('SIGKILL'));
+    await new Promise((resolve) => user.stdout.once('data', resolve));
+    await own.grow(path, 'ext4', 64 * MIB);
+    await own.release('one');
+    await own.attach(path, 'ext4', 'two');
+    expect(await mebibytes(path)).toBeGreaterThan(60);
+    await own.remove(path);
   });
 
   test('ext4 grows although it has no free inode', async () => {

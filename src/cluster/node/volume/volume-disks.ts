@@ -227,7 +227,11 @@ class Disks implements VolumeDisks {
       if ((await runner.run(['findmnt', '--mountpoint', path])).exitCode !== 0) return;
       this.#refused.delete(path);
       await this.#run('unmounted', ['umount', '--lazy', path]);
-      await this.#untilUnused(path);
+      // Until then, a new mount would get the file system that was shut down.
+      if (!(await this.#becomesUnused(path))) {
+        const message = `a process outside the node still uses the disk image ${diskFile(path)}`;
+        throw new OrdinalError('ORD_VOLUME_DISK', message);
+      }
       // Mounts again immediately to replay the journal, because a snapshot of the disk would be
       // mounted without a replay.
       await this.#mount(path, formatNamed(await formatOf(diskFile(path))));
@@ -296,20 +300,15 @@ class Disks implements VolumeDisks {
     return (await this.#run('found', list)).trim().split('\n')[0] ?? '';
   }
 
-  /**
-   * Waits until the disk's loop device is gone. Until then, a new mount would get the file system
-   * that was shut down.
-   */
-  async #untilUnused(path: string): Promise<void> {
+  /** Waits until the disk's loop device is gone. Returns false if it stays. */
+  async #becomesUnused(path: string): Promise<boolean> {
     const { clock } = this.#options;
     const deadlineMs = monotonicMs(clock) + UNMOUNT_WAIT_MS_MAX;
     while ((await this.#deviceOf(path)) !== '') {
-      if (monotonicMs(clock) > deadlineMs) {
-        const message = `a process outside the node still uses the disk image ${diskFile(path)}`;
-        throw new OrdinalError('ORD_VOLUME_DISK', message);
-      }
+      if (monotonicMs(clock) > deadlineMs) return false;
       await sleep(clock, UNMOUNT_POLL_MS);
     }
+    return true;
   }
 
   async #isReadOnly(path: string): Promise<boolean> {
@@ -324,6 +323,8 @@ class Disks implements VolumeDisks {
     // An earlier server may have left it mounted, for pods that are still running.
     if (await this.#isMounted(path)) return false;
     await requireDisk(path);
+    // The last pod's mount may linger, and would put the expansion off until another restart.
+    if (format.growFile && (await exists(growthFile(path)))) await this.#becomesUnused(path);
     await this.#finishGrowth(path, format);
     await mkdir(path, { recursive: true });
     if (await exists(sharedFile(path))) {
