@@ -16,6 +16,12 @@ export function kubectlInNamespaceOf(object: KubernetesObject, ...args: string[]
 export const deleteCommand = (object: KubernetesObject, ...flags: string[]) =>
   kubectlInNamespaceOf(object, 'delete', kindAndNameOf(object), ...flags, '--ignore-not-found');
 
+/** Also removes the default for `rollingUpdate`, which a server-side apply would leave. */
+export function strategyCommand(object: KubernetesObject, field: string, type: string): Command {
+  const patch = JSON.stringify({ spec: { [field]: { type, rollingUpdate: null } } });
+  return kubectlInNamespaceOf(object, 'patch', kindAndNameOf(object), '--type=merge', '-p', patch);
+}
+
 /** `others` are further annotations to set. */
 export function keepAnnotationCommands(
   object: KubernetesObject,

@@ -22,3 +22,11 @@ test('an upgrade that introduces a rolling update on a ReadWriteOnce PVC is an e
     /^warning: This upgrade/,
   );
 });
+
+test('an installed Deployment gets the patch without which Helm 4 rejects the new strategy', () => {
+  const current = [deployment('db'), claim('db')];
+  expect(found({ previous: current, current })).toMatch(
+    /patch deployment\/db .*"rollingUpdate":null/,
+  );
+  expect(found({ current })).not.toContain('patch');
+});

@@ -190,7 +190,7 @@ function ofPace(survey: PreMoveState, settings: MoveSettings): Found[] {
   return [
     bond && [bond.message, bond.action],
     tight && [
-      `${tight.rule} requires all ${tight.most} pods, so no member may stop`,
+      `${tight.rule} requires ${tight.most === 1 ? 'the only pod' : `all ${tight.most} pods`}, so no member may stop`,
       'require fewer, or stop all members together with --at-once',
     ],
     role !== undefined &&

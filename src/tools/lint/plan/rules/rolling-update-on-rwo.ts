@@ -4,7 +4,7 @@ import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { objectInNamespaceOf, type Workload } from '../../../catalog/plan/data/workload.ts';
 import type { Application } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
-import { stopCommands } from '../commands.ts';
+import { stopCommands, strategyCommand } from '../commands.ts';
 import { updateOf } from '../effect/merged-update.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
@@ -20,7 +20,15 @@ export const rollingUpdateOnRwo: Rule = (change) =>
     const rolls = old && hasClaim && changesPods(next, change);
     const message = `${rolls ? 'This upgrade' : 'A rolling update'} starts a new pod while the old one still has the ReadWriteOnce PVC ${listText(claims)}. On another node the new pod hangs, and on the same node two processes share the files.`;
     const lasting = { how: 'Set the strategy of the Deployment to Recreate.' };
-    if (!rolls) return [{ severity: 'warning', object, message, steps: [lasting] }];
+    const prepared = {
+      how: 'Helm 4 rejects that change, unless you run this just before it:',
+      commands: [strategyCommand(object, 'strategy', 'Recreate')],
+      asEdit: 'Also set spec.strategy.rollingUpdate to null.',
+    };
+    if (!rolls)
+      return [
+        { severity: 'warning', object, message, steps: [lasting, ...(old ? [prepared] : [])] },
+      ];
     const how =
       'For this upgrade, stop the old pod first. The upgrade creates the Deployment again:';
     const steps = [lasting, { how, commands: stopCommands(old) }];

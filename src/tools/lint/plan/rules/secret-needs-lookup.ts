@@ -8,7 +8,7 @@ export const secretNeedsLookup: Rule = (change) =>
     const kept = credentials.filter(({ isKeptByHelm }) => isKeptByHelm);
     const object = kept[0]?.holder;
     if (!object) return [];
-    const message = `The chart generates ${valuesText(kept)}, and keeps it only through lookup or an install hook. It changes under Argo CD and after a reinstall, while stored data and running clients may still need the old one.`;
+    const message = `The chart generates ${valuesText(kept)}, which only lookup or an install hook keeps. Such a value changes under Argo CD and after a reinstall, while stored data and running clients may still need the old one.`;
     const how =
       "Put the present value into the chart's values, or into a Secret that the chart does not generate.";
     // Helm keeps the value, so this upgrade changes nothing about it.

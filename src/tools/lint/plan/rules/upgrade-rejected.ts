@@ -14,7 +14,12 @@ import { needsNewPods, recreationSteps } from '../../../owners/plan/recreation.t
 import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
 import { isHook } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
-import { deleteCommand, kubectlInNamespaceOf, stopBothVersions } from '../commands.ts';
+import {
+  deleteCommand,
+  kubectlInNamespaceOf,
+  stopBothVersions,
+  strategyCommand,
+} from '../commands.ts';
 import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
 import { blockedExpansionOf, type BlockedExpansion } from '../effect/growth.ts';
 import {
@@ -123,10 +128,7 @@ function leftoverStrategy(object: KubernetesObject, { updated }: Update, { after
     return undefined;
   }
   const asEdit = `Set spec.${field}.rollingUpdate to null, or keep the strategy.`;
-  const patch = JSON.stringify({ spec: { [field]: { type, rollingUpdate: null } } });
-  const commands = [
-    kubectlInNamespaceOf(object, 'patch', kindAndNameOf(object), '--type=merge', '-p', patch),
-  ];
+  const commands = [strategyCommand(object, field, type)];
   return {
     severity: 'warning',
     object,
