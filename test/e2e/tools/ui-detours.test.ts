@@ -118,6 +118,7 @@ describeUnless(noPods ?? noBrowser, 'the dashboard, beside the straight path', (
     const searches = [
       ['', 'default/web-1', 'finds 1 workload'],
       ['volumes', 'default former', /1 volume unused.* disk /],
+      ['audit', 'former', 'default/former'],
       ['audit', 'default web', 'data-web-'],
     ] as const;
     await at.page.getByLabel('Namespace').selectOption('default');

@@ -136,7 +136,7 @@ describeUnless(noBrowser, 'the page of the lesson, beside the straight path', ()
       at.page.getByRole('log'),
     );
     await at.go('learn/end');
-    await at.sees('The cluster is empty now.');
+    await at.sees("The lesson's namespace is empty now.");
     await at.isAccessible();
     await at.go('learn/8');
     await at.sees('The lesson has no such page');

@@ -2,7 +2,7 @@
 // each backup is complete by itself and can be deleted like any folder.
 import { link, mkdir, open, readdir, realpath, rename, rm, stat, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { systemErrorCode } from '../../../core/base/errors.ts';
+import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import {
   backupScopeOf,
@@ -271,6 +271,9 @@ async function createFolder(folder: string): Promise<void> {
   if (await exists(folder)) return;
   await createFolder(dirname(folder));
   await mkdir(folder, { mode: 0o700 }).catch((error: unknown) => {
-    if (systemErrorCode(error) !== 'EEXIST') throw error;
+    if (systemErrorCode(error) === 'EEXIST') return;
+    if (systemErrorCode(error) !== 'ENOENT') throw error;
+    const message = `no folder can be created in ${dirname(folder)}`;
+    throw new OrdinalError('ORD_BACKUP_NAME', message, { action: 'name a path on a disk' });
   });
 }

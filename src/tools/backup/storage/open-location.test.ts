@@ -11,6 +11,6 @@ test.runIf(process.platform === 'linux')(
   'a folder that cannot be created fails at once',
   async () => {
     const { place } = await openLocation('/proc/nope/x', {});
-    await expect(place.create('20260101T000000.000Z-shop.db')).rejects.toThrow("'/proc/nope'");
+    await expect(place.create('20260101T000000.000Z-shop.db')).rejects.toThrow('created in /proc');
   },
 );

@@ -44,4 +44,6 @@ test('only the latest restore of each set can be undone', async () => {
     jobs.start({ title: 'Restore', subject }, async ({ onMessage }) => onMessage?.({ undo: [[]] }));
   }
   await expect.poll(() => jobs.list().map(({ canUndo }) => canUndo)).toEqual([false, true, true]);
+  const outputs = jobs.list().map(({ output }) => output);
+  expect(outputs).toEqual([expect.stringContaining('is out of date'), '', '']);
 });

@@ -9,6 +9,8 @@ import type { RunOptions } from './job.ts';
 /** Longer output loses its beginning, because the result and the undo command come last. */
 const OUTPUT_LENGTH_MAX = 100_000;
 
+const OUTDATED = 'This result is out of date, because the set has been restored again since.\n\n';
+
 interface Entry {
   view: JobView;
   undo: readonly Command[];
@@ -60,8 +62,10 @@ export class BackgroundJobs {
     const end = (state: JobView['state']) => {
       const canUndo = entry.undo.length > 0;
       // Only the latest restore of a set can be undone. The others have replaced older data.
-      for (const other of canUndo ? this.#entries.values() : [])
-        if (isSameSet(other.view.subject, about.subject)) this.#update(other, { canUndo: false });
+      for (const other of canUndo ? this.#entries.values() : []) {
+        if (other.view.canUndo && isSameSet(other.view.subject, about.subject))
+          this.#update(other, { canUndo: false, output: OUTDATED + other.view.output });
+      }
       this.#update(entry, { state, progress: '', canUndo });
     };
     const signal = AbortSignal.any([entry.cancelling.signal, this.#signal]);

@@ -66,7 +66,11 @@ function narrowed(report: AuditReport, wanted: string): AuditReport {
     [finding, ...(finding.others ?? [])].map((one) => ({ ...refOf(one), finding })),
   );
   const matching = [
-    ...search(subjects, wanted, (one) => ({ ...one, related: one.finding.rule })),
+    ...search(subjects, wanted, ({ finding, ...ref }) => ({
+      ...ref,
+      related: finding.rule,
+      line: finding.message,
+    })),
     ...subjects.filter((one) => shown.has(keyOf(one))),
   ];
   const kept = new Set(matching.map(({ finding }) => finding));

@@ -21,11 +21,13 @@ export function timelineView(
     .toSorted((left, right) => lastMs(right) - lastMs(left))
     .slice(0, LANES_MAX)
     .toSorted((left, right) => byName(right, left));
+  // The forecast takes running pods for ready, so it may count more than are available now.
+  const least = Math.min(rollout?.leastAvailable ?? 0, set.status?.availableReplicas ?? 0);
   return {
     lanes: pods.map((pod) => ({ pod, scenes: recorded.get(pod) ?? [] })),
     more: all.length - pods.length,
     planned: steps.filter(({ pod }) => pods.includes(pod)),
-    leastAvailable: steps.length > 0 ? rollout?.leastAvailable : undefined,
+    leastAvailable: steps.length > 0 ? least : undefined,
     revisions: revisionViews(set, facts),
   };
 }

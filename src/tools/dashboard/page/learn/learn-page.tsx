@@ -171,7 +171,7 @@ function Summary({ lesson, attempts: { byId } }: LessonState) {
           </p>
         ) : (
           <p>
-            The cluster is empty now. To have something to explore, run{' '}
+            The lesson's namespace is empty now. To have something to explore, run{' '}
             <a href={linkTo('learn', 'names-stay')}>the experiment that creates db</a>, or{' '}
             <a href={linkTo('plan')}>apply a manifest of your own</a>.
           </p>

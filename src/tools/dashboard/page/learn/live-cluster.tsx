@@ -13,7 +13,7 @@ export function LiveCluster() {
   return (
     <section class="stack live" aria-label="Your cluster">
       <h2>Your cluster, live</h2>
-      {rows.length === 0 && <p class="card soft">Nothing is running.</p>}
+      {rows.length === 0 && <p class="card soft">Nothing runs in the lesson's namespace.</p>}
       {rows.map((row) => (
         <Workload key={routeOf(row).join('/')} target={refOf(row)} />
       ))}

@@ -84,8 +84,8 @@ function Projector({ film }: { film: TimelineView }) {
         ready. Long pauses are shortened. For the time before the dashboard started, only current
         pods are shown.
         {leastAvailable !== undefined &&
-          ' Pale bars are the forecast, assuming that all pods become ' +
-            `ready; at least ${leastAvailable} stay available.`}
+          ' Pale bars are the forecast, assuming that all pods become ready.'}
+        {!!leastAvailable && ` The number of available pods stays at ${leastAvailable} or more.`}
         {more > 0 && ` ${more} members are not shown.`}
       </p>
     </section>
