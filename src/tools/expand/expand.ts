@@ -167,8 +167,8 @@ async function tryTemplate(
   } else if (result.outcome === 'changed') {
     await checkTemplate(client, surveyed.expansion);
     options.signal?.throwIfAborted();
-    report(`Recreating StatefulSet ${nameOf(set)} around its running pods.`);
     const record = await storeAndDelete(surveyed.expansion, earlier, options);
+    report(`Recreating StatefulSet ${nameOf(set)} around its running pods.`);
     requireSize(await finishRecreation(record, options), record);
   } else if (earlier && isOutdated(earlier, set)) await removeRecord(client, earlier);
   return result;

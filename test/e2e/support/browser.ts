@@ -57,13 +57,18 @@ export class TestPage {
   }
 
   /** Presses a button, fills its dialog in, and runs the command, which has to look so. */
-  async act(button: Locator, command: RegExp, fields: Record<string, string> = {}): Promise<void> {
+  async run(button: Locator, command: RegExp, fields: Record<string, string> = {}): Promise<void> {
     await button.click();
     const dialog = this.page.getByRole('dialog');
     for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label).fill(text);
     await this.sees(command, dialog.locator('code'));
     await dialog.getByRole('button').last().click();
-    await this.sees(/^$/, dialog);
+  }
+
+  /** Also waits until the dialog has closed, as it does after a success with little output. */
+  async act(button: Locator, command: RegExp, fields: Record<string, string> = {}): Promise<void> {
+    await this.run(button, command, fields);
+    await this.sees(/^$/, this.page.getByRole('dialog'));
   }
 
   /** The card of the newest backup or restore. */

@@ -89,9 +89,17 @@ async function edit(...changes: readonly [RegExp, string][]): Promise<void> {
   await press('edit', SET, { value, other });
 }
 
-async function inTerminal(command: string): Promise<void> {
+async function inTerminal(command: string): Promise<string> {
   const { entrance } = await ask('lesson', {});
-  await promisify(execFile)('sh', ['-c', `${entrance} && ${command}`]);
+  return (await promisify(execFile)('sh', ['-c', `${entrance} && ${command}`])).stdout;
+}
+
+/** Some kernels expand a file system only when it is mounted again. */
+async function restartIfNeeded(pod: string): Promise<void> {
+  const path = '{.status.capacity.storage} {.status.conditions[*].type}';
+  const state = () => inTerminal(`kubectl get pvc/data-${pod} -o 'jsonpath=${path}'`);
+  await expect.poll(state, { timeout: 120_000 }).toMatch(/64Mi $|Pending$/);
+  if ((await state()).endsWith('Pending')) await inTerminal(`kubectl delete pod/${pod}`);
 }
 
 /** It writes to a volume, scales down and up, and needs all three members and their PVCs. */
@@ -125,7 +133,13 @@ const ACTIONS: Record<Exclude<ActionType, 'logs'>, Record<string, () => Promise<
   undo: { 'of a restart': () => restart().then(() => press('undo', SET)) },
   replace: { 'of a pod': () => press('replace', TARGETS.Pod) },
   renew: { 'of a member': () => press('renew', TARGETS.Pod) },
-  grow: { 'of a PVC': () => press('grow', TARGETS.PersistentVolumeClaim, { value: '64Mi' }) },
+  grow: {
+    'of a PVC': () =>
+      Promise.all([
+        press('grow', TARGETS.PersistentVolumeClaim, { value: '64Mi' }),
+        ...['db-0', 'db-1', 'db-2'].map(restartIfNeeded),
+      ]),
+  },
   snapshot: { 'of a PVC': snapshot },
   restoreSnapshot: {
     'as the PVC of a future member': () =>

@@ -253,8 +253,19 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
       Name: 'one',
     });
     await server.untilField('volumesnapshot/one', '{.status.readyToUse}', { is: 'true' });
-    await at.act(at.button('Expand', group('data-db-0')), / expand \w+\/db 80Mi/, { size: '80Mi' });
-    expect(await server.field('pvc/data-db-0', '{.spec.resources.requests.storage}')).toBe('80Mi');
+    // Some kernels expand a file system only when it is mounted again.
+    const restartIfNeeded = async (pod: string) => {
+      const path = '{.status.capacity.storage} {.status.conditions[*].type}';
+      const seen = await server.untilField(`pvc/data-${pod}`, path, { is: /^80Mi $|Pending$/ });
+      if (seen.endsWith('Pending'))
+        await server.kubectl('delete', `pod/${pod}`, '--grace-period=1');
+    };
+    await at.run(at.button('Expand', group('data-db-0')), / expand \w+\/db 80Mi/, { size: '80Mi' });
+    await Promise.all(['db-0', 'db-1'].map(restartIfNeeded));
+    await at.sees('db has 80Mi in its claim template', at.page.getByRole('dialog'));
+    await at.button('Close').click();
+    expect(await server.field('pvc/data-db-0', '{.status.capacity.storage}')).toBe('80Mi');
+    await settled();
   });
 
   test('snapshots are listed, restored as a new PVC, and deleted', async () => {
@@ -330,7 +341,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
       at.button('Restore as a copy'),
       / restore \S+backups\/\S+ statefulset\/db .*--new-name db-copy/,
     );
-    await at.endsJob(/has succeeded Open db-copy/);
+    await at.endsJob(/has succeeded in the namespace default Open db-copy/);
     await server.kubectl('rollout', 'status', 'sts/db-copy');
     expect(await server.kubectl('exec', 'db-copy-1', '--', 'cat', '/data/note')).toBe('kept\n');
   });
@@ -345,7 +356,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.isAccessible();
     await at.go('volumes');
     await at.sees(
-      /1 volume unused, 64 Mi .* data-db-1 default No pod, .* A removed member of statefulset\/db had it/,
+      /1 volume unused, 80 Mi .* data-db-1 default No pod, .* A removed member of statefulset\/db had it/,
     );
     await at.isAccessible();
     await at.act(at.button('Delete'), /delete persistentvolumeclaim\/data-db-1/, {
