@@ -11,6 +11,7 @@ import {
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
 import { requiredReadyCount } from '../../../core/api/policy/required-ready-count.ts';
+import { PLACED_AS_MEMBER_LABEL } from '../../../core/volume-copy/plan/placement.ts';
 import { budgetSelectsLabels } from '../../../core/workload/plan/budgets.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
@@ -63,8 +64,10 @@ export function budgetCountsFor(
       .map((member) => podNameOf(set, member)),
   );
   const isMember = (pod: Pod) => names.has(nameOf(pod));
+  // Our helper has the labels of the member whose place it holds, and never becomes ready.
+  const counted = pods.filter(({ metadata }) => !metadata.labels?.[PLACED_AS_MEMBER_LABEL]);
   const counts = budgetsFor(set, budgets, labels).map((budget): AvailabilityCount => {
-    const chosen = pods.filter(
+    const chosen = counted.filter(
       (pod) => budgetSelectsLabels(budget, pod.metadata.labels) && !isTerminal(pod),
     );
     // If the PDB covers all members, those without a pod count as unavailable.
