@@ -1,12 +1,16 @@
 // Refuses a move that would lose a database, because only the data of PVCs is copied.
-import { controllerOf, isControlledBy, nameOf } from '../../core/api/meta/object.ts';
+import { controllerOf, isControlledBy, nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import { ordinalOf } from '../../core/api/ordinal/pod-identity.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { quotedCommand } from '../../core/base/pure/command.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
+import { ACCEPT_DATA_OUTSIDE } from '../catalog/plan/data/data-outside.ts';
+import { hasNoOwnData } from '../members/plan/companions.ts';
 import { actionsOn, type PodWithDataOutside } from '../stops/plan/finding-states.ts';
 import { hasFilesToLose, lossOnStop } from '../stops/plan/lost-data.ts';
 import { stopLossesOf } from '../stops/plan/stop-losses.ts';
 import { readDataOutside } from '../stops/read-databases.ts';
+import { workloadNameOf } from '../stops/read-workload.ts';
 import { StopGate } from '../stops/stop-gate.ts';
 import { warningsAmong } from './plan/concerns.ts';
 import type { SideView } from './plan/view.ts';
@@ -24,9 +28,14 @@ export async function refuseLostDatabases(
 ): Promise<readonly string[]> {
   const examined: PodWithDataOutside[] = [];
   const members = group?.pods ?? pods.filter((pod) => isControlledBy(pod, set));
-  for (const found of await readDataOutside(site.client, members)) {
+  const withoutPvcs = group !== undefined || !hasNoOwnData(set);
+  for (const found of await readDataOutside(site.client, members, { withoutPvcs })) {
     const { pod, outside } = found;
     if (!hasFilesToLose(pod, outside)) continue;
+    if (outside.server.workload.disks.length === 0) {
+      examined.push(...refuseWithoutPvc(found));
+      continue;
+    }
     const member = group
       ? { name: nameOf(pod), template: pod, pod }
       : memberOf(set, ordinalOf(pod), pod);
@@ -47,6 +56,20 @@ export async function refuseLostDatabases(
   for (const pod of samples.values()) reasons.push(...(await gate.judge({ pod, next: pod })));
   gate.enforce(reasons.filter(({ isRefusal }) => isRefusal));
   return warningsAmong([...stopLossesOf(examined, 'move'), ...reasons]);
+}
+
+/** Such a database may be meant to start empty, so accepting the finding lets it move. */
+function refuseWithoutPvc(found: PodWithDataOutside): PodWithDataOutside[] {
+  const { pod, outside, isAccepted } = found;
+  const { kind = 'Job', name } = workloadNameOf(pod) ?? {};
+  // The move waits until a Job has ended by itself.
+  if (isAccepted || kind === 'Job') return [];
+  if (actionsOn(found).move !== 'refuse') return [found];
+  const { message, remedy } = lossOnStop(pod, outside);
+  const target = [`${kind.toLowerCase()}/${name}`, `${ACCEPT_DATA_OUTSIDE}=REASON`];
+  const accept = quotedCommand('kubectl', 'annotate', ...target, '-n', namespaceOf(pod));
+  const action = `${remedy}; or, if it may start empty, accept that with ${accept}`;
+  throw new OrdinalError('ORD_MOVE_REFUSED', message, { action });
 }
 
 export const gateOf = (site: MoveCluster, operations: Pick<PodOperations, 'gateOf'>) =>

@@ -8,7 +8,7 @@ import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { configMaps, nodes, replicaSets, secrets, statefulSets } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
-import { acceptsDataOutside, dataOutsidePvc } from '../catalog/plan/data/data-outside.ts';
+import { acceptsDataOutside, dataLostWithPod } from '../catalog/plan/data/data-outside.ts';
 import { serversIn, serversOfPod } from '../catalog/plan/data/servers.ts';
 import { podWorkloadOf } from '../catalog/plan/data/workload.ts';
 import type { PodWithDataOutside } from './plan/finding-states.ts';
@@ -45,23 +45,25 @@ function readerOf(client: Client) {
 
 /**
  * Returns an entry for each such server. The pods' own specs count, because a template may already
- * have been corrected.
+ * have been corrected. Pods without any PVC count only `withoutPvcs`.
  */
 export async function readDataOutside(
   client: Client,
   pods: readonly Pod[],
+  { withoutPvcs = false } = {},
 ): Promise<PodWithDataOutside[]> {
   const { objects, read, readSettings } = readerOf(client);
   const found: PodWithDataOutside[] = [];
   for (const pod of pods) {
     const workload = podWorkloadOf(pod);
-    const servers = workload.disks.length > 0 ? serversIn(workload, { objects }) : [];
+    const servers =
+      withoutPvcs || workload.disks.length > 0 ? serversIn(workload, { objects }) : [];
     if (servers.length === 0) continue;
     const namespace = namespaceOf(pod);
     await readSettings(pod);
-    for (const server of servers.filter((candidate) => dataOutsidePvc(candidate))) {
+    for (const server of servers.filter((candidate) => dataLostWithPod(candidate))) {
       const node: Node | undefined = await read(nodes, '', pod.spec?.nodeName);
-      const outside = dataOutsidePvc(server, node?.status?.nodeInfo?.containerRuntimeVersion)!;
+      const outside = dataLostWithPod(server, node?.status?.nodeInfo?.containerRuntimeVersion)!;
       const reference = controllerOf(pod);
       const resource = OWNERS.find(({ kind }) => kind === reference?.kind);
       const owner = resource && (await read(resource, namespace, reference?.name));

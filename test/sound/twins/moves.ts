@@ -1,4 +1,5 @@
 // Unsound applications that a move would harm.
+import type { Container } from '../../../src/core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../src/core/api/meta/object.ts';
 import { manifestsOf } from '../sound-sets.ts';
 import { CONF, dataAt, edited, PASSES, sentinelSet, shell, type Twin } from './twin.ts';
@@ -21,7 +22,32 @@ function replicasOfWatchedSet(namespace: string): KubernetesObject[] {
   ];
 }
 
+const STOCK: Partial<Container> = { image: 'postgres:17', args: [] };
+const REPLICA: Partial<Container> = {
+  ...STOCK,
+  image: 'bitnami/postgresql:17',
+  env: [
+    { name: 'POSTGRESQL_REPLICATION_MODE', value: 'slave' },
+    { name: 'POSTGRESQL_MASTER_HOST', value: 'main' },
+  ],
+};
+
+const withoutPvc = (server = STOCK, annotations = {}) =>
+  edited('cache-no-pvc', { replicas: 1, server }).map((object) => ({
+    ...object,
+    metadata: { ...object.metadata, annotations },
+  }));
+
 export const MOVE_TWINS: Readonly<Record<string, Twin>> = {
+  'a PostgreSQL without a PVC': separated(withoutPvc(), /loses its data when it stops/),
+  'that PostgreSQL, but not if its set accepts that': separated(
+    withoutPvc(STOCK, { 'lint.ordinal.dev/accept-data-not-on-pvc': 'tests fill it' }),
+    PASSES,
+  ),
+  'that PostgreSQL, but not if it is a replica': {
+    ...separated(withoutPvc(REPLICA), PASSES),
+    warning: /^(?!.*loses its data)/s,
+  },
   'a Galera cluster': separated(
     edited('client-url', {
       server: { image: 'bitnami/mariadb-galera:11', ...dataAt('/bitnami/mariadb'), command: [] },

@@ -15,6 +15,7 @@ import type { Database } from '../../catalog/plan/database.ts';
 import { databasesOfSet } from './databases-of-set.ts';
 import { namesSet } from './member-addresses.ts';
 import { memberSettingsOf } from './member-settings.ts';
+import { membershipOf } from './membership.ts';
 import { asSet, sentinelSettingsOf, watcherOf, type Watcher } from './sentinels.ts';
 
 export interface DatabasePart<T> {
@@ -139,6 +140,12 @@ export const replicaSetsOf = (
 /** Whether its settings name a primary, which may be one of its own members. */
 export const hasReplicaSettings = (set: AnySet, objects: readonly KubernetesObject[]) =>
   profileOf(set, objects).isReplica;
+
+/** Whether its members only vote, or replicate a primary that cannot be one of them. */
+export function hasNoOwnData(set: AnySet): boolean {
+  const { voterRole, isReplica } = profileOf(set, []);
+  return voterRole !== undefined || (isReplica && !membershipOf(set, []).namesMember);
+}
 
 /** Each of the sets that has replicas among them, with those and with the replicas of those. */
 export function replicationAmong(

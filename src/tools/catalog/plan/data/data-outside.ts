@@ -46,11 +46,15 @@ const PLAIN_PROCESS = /^process:/;
 
 /** `runtime` is the `containerRuntimeVersion` of the pod's node, if that is known. */
 export function dataOutsidePvc(server: DatabaseContainer, runtime = ''): DataOutside | undefined {
-  if (server.workload.disks.length === 0) return undefined;
+  return server.workload.disks.length === 0 ? undefined : dataLostWithPod(server, runtime);
+}
+
+/** The same, also for a pod that has no PVC at all. */
+export function dataLostWithPod(server: DatabaseContainer, runtime = ''): DataOutside | undefined {
   const directory = directoriesOffPvc(server).find((candidate) => !outlivesPod(candidate));
   if (!directory) return undefined;
-  const isCertain = hasOwnPvc(server) && !isGuess(directory, server, runtime);
-  return { server, directory, isCertain };
+  const isMeant = hasOwnPvc(server) || server.workload.disks.length === 0;
+  return { server, directory, isCertain: isMeant && !isGuess(directory, server, runtime) };
 }
 
 /** Whether the directory may be on a lasting volume after all, or may not be the server's. */
