@@ -42,12 +42,10 @@ async function runPrograms(stage: Stage): Promise<void> {
   const inPod = ['db-0', '-c', 'main', '--', 'sh', '-c'];
   const piped = await user.run(['exec', '-i', ...inPod, 'cat; echo fault >&2; exit 7'], 'rows\n');
   expect(piped).toEqual({ code: 7, stdout: 'rows\n', stderr: 'fault\n' });
-  const terminal = user.inTerminal([
-    'exec',
-    '-it',
-    ...inPod,
-    'echo type; read a; stty size; exit $a',
-  ]);
+  // The size arrives on a channel of its own, which the input may overtake.
+  const awaitSize = `while stty size | grep -q '^0 0'; do sleep 0.1; done`;
+  const script = `echo type; read a; ${awaitSize}; stty size; exit $a`;
+  const terminal = user.inTerminal(['exec', '-it', ...inPod, script]);
   await terminal.shows('type');
   terminal.type('9\r');
   await terminal.shows('31 97');

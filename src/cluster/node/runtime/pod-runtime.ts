@@ -59,10 +59,10 @@ const NANOSECONDS_PER_TICK = 10_000_000;
 /** The directory for exec pipes and call lists. */
 const EXEC_DIRECTORY = 'x';
 /**
- * How long a resize waits for the terminal, because a client sends the size a few milliseconds
- * before the terminal exists.
+ * How long a resize waits for the terminal, because a client sends the size before the terminal
+ * exists. On a busy machine, that can take seconds.
  */
-const TERMINAL_WAIT_MS_MAX = 2000;
+const TERMINAL_WAIT_MS_MAX = 20_000;
 const TERMINAL_POLL_MS = 5;
 
 export interface PodRuntimeOptions {
