@@ -44,7 +44,7 @@ const NIGHTLY = [
   'test/e2e/lifecycle/{again,container,copied-data,one-owner,stopping,sudo,survival,user-files}.test.ts',
   'test/e2e/network/{egress,egress-survival,ingress,link,link-machines,policies,services}.test.ts',
   'test/e2e/nodes/{breakage,image-command,images,monitoring,nodes,pods,process-runtime}.test.ts',
-  'test/e2e/package/{examples,operator-new}.test.ts',
+  'test/e2e/package/{examples,operator-new,package}.test.ts',
   'test/e2e/sets/{cassandra,controller-image,controller-push,fencing,install,postgresql,several-clusters}.test.ts',
   'test/e2e/tools/{check,later-fields,learn,move-release,plan-release,ui,ui-access,ui-answers,ui-detours}.test.ts',
   'test/e2e/tools/{restored-password,ui-learn-actions,ui-learn-detours}.test.ts',
@@ -52,8 +52,9 @@ const NIGHTLY = [
   'test/exhaustive/exhaustive.test.ts',
   'test/fields/{cassandra,mongodb}.test.ts',
   'test/simulation/{apps/apps,divided/random-run,divided/stories,mistakes/mistakes,move/move}.test.ts',
-  'test/simulation/backup/{direction,ordinary-year,restored-rollouts}.test.ts',
+  'test/simulation/backup/{direction,ordinary-year,restored-passwords,restored-rollouts}.test.ts',
   'test/simulation/quorum/{blocked-verification,offline-stories,wrong-planners}.test.ts',
+  'test/third-party/kubectl/apply.test.ts',
   'test/third-party/{github/action,helm/predictions,integrations/cluster,integrations/stopped-alerts}.test.ts',
 ];
 
