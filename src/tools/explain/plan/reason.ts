@@ -177,3 +177,7 @@ export function truncatedListText(names: readonly (string | number)[]): string {
   const more = names.length - NAMED_MAX;
   return `${names.slice(0, NAMED_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }
+
+/** Names PVCs in a sentence: `PVC a`, or `PVCs a, b`. */
+export const claimsText = (names: readonly string[]) =>
+  `${names.length > 1 ? 'PVCs' : 'PVC'} ${truncatedListText(names)}`;

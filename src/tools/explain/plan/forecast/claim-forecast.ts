@@ -23,7 +23,7 @@ import type { Snapshot } from '../../../../statefulset/controller/plan/snapshot.
 import { remoteClaimsOf } from '../../../owners/plan/remote-claims.ts';
 import { fateOfData } from '../../../owners/plan/storage.ts';
 import { claimsOfSet, findNamed, type ClusterFacts } from '../facts.ts';
-import { truncatedListText, type Note } from '../reason.ts';
+import { claimsText, truncatedListText, type Note } from '../reason.ts';
 import { terminatingClaimWarnings } from '../volumes/deleted-claims.ts';
 import type { RecoveredRollout } from './simulate-rollout.ts';
 import type { ClaimDeletion } from './simulated-claims.ts';
@@ -80,7 +80,8 @@ export function forecastClaims(
   const spare = others.filter(({ hasData }) => !hasData).map(({ name }) => name);
   const left = keptClaimsOf(snapshot, recovered, before);
   const keptClaims = isDeletedLater ? [] : left;
-  const later = `the PVC ${truncatedListText(left)} remains during the stall, but whenScaled: Delete can remove it when the spec is corrected; to keep that data, first set whenScaled to Retain`;
+  const [remain, them] = left.length > 1 ? ['remain', 'them'] : ['remains', 'it'];
+  const later = `the ${claimsText(left)} ${remain} during the stall, but whenScaled: Delete can remove ${them} when the spec is corrected; to keep that data, first set whenScaled to Retain`;
   const warnings = [
     ...(isDeletedLater && left.length > 0 ? [asWarning('pvc-deleted', later)] : []),
     ...terminatingClaimWarnings(held, 'its pod', facts.volumes),
@@ -169,7 +170,7 @@ function returnsToOldData(snapshot: Snapshot, { steps, deletions }: RecoveredRol
     const ofPod = quotedCommand('kubectl', 'delete', 'pod', pod, ...place, '--ignore-not-found');
     return asWarning(
       'returns-to-old-data',
-      `${pod} has left the application's cluster (hooks.leave), and returns on its old data in PVC ${names.join(', ')}, which the application may refuse. If the other members have all the data, let it join as a new member: run ${ofClaims}, and then ${ofPod}`,
+      `${pod} has left the application's cluster (hooks.leave), and returns on its old data in ${claimsText(names)}, which the application may refuse. If the other members have all the data, let it join as a new member: run ${ofClaims}, and then ${ofPod}`,
     );
   });
 }

@@ -56,6 +56,14 @@ test('during a stall, no PVC is promised to remain that the corrected spec can d
   expect(scaled('Retain')).toContain('are retained');
 });
 
+test('the warning during a stall names several PVCs in the plural', () => {
+  const stall = { reason: 'InvalidSpec', message: 'it is wrong' } as const;
+  const live = liveSet({ persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } });
+  expect(notesOn({ replicas: 1 }, stall, live)).toMatch(
+    /the PVCs data-web-\d, data-web-\d remain during the stall, but whenScaled: Delete can remove them /,
+  );
+});
+
 test('the forecast of a paused update mentions the pause', () => {
   expect(notesOn({ template, paused: true })).toContain('The set is paused');
   expect(notesOn({ template })).not.toContain('paused');

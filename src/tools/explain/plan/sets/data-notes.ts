@@ -13,7 +13,7 @@ import { asWarning, type Concern } from '../../../../core/base/pure/concern.ts';
 import { memberPodsOf } from '../../../../statefulset/controller/plan/observed-set.ts';
 import type { ClusterFacts } from '../facts.ts';
 import { pendingDeletions } from '../forecast/pending-deletions.ts';
-import { truncatedListText, type Note } from '../reason.ts';
+import { claimsText, truncatedListText, type Note } from '../reason.ts';
 import { notesOnClaimEdits } from '../volumes/claim-edit-notes.ts';
 import { notesOnDataOutside } from '../volumes/data-outside.ts';
 import { snapshotOf } from './engine-view.ts';
@@ -50,10 +50,11 @@ function notesOnDeletions(set: AnySet, running: AnySet, facts: ClusterFacts): Co
   if (!names?.length) return [];
   const when =
     running !== set ? 'once the spec is corrected, ' : started ? 'after the start, ' : '';
+  const whose = names.length > 1 ? ', which no remaining member uses' : ' of a removed member';
   return [
     asWarning(
       'pvc-deleted',
-      `${when}the set deletes the PVC ${truncatedListText(names)} of a removed member; to keep that data, first set persistentVolumeClaimRetentionPolicy.whenScaled to Retain`,
+      `${when}the set deletes the ${claimsText(names)}${whose}; to keep that data, first set persistentVolumeClaimRetentionPolicy.whenScaled to Retain`,
     ),
   ];
 }

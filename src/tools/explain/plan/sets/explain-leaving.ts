@@ -28,7 +28,7 @@ import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/sna
 import { podWaitKey } from '../../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from '../command.ts';
 import { pendingDeletions } from '../forecast/pending-deletions.ts';
-import { truncatedListText, makeReason, type Reason, type Step } from '../reason.ts';
+import { claimsText, truncatedListText, makeReason, type Reason, type Step } from '../reason.ts';
 
 export const isLeavingWait = ({ gate }: Wait) =>
   gate === 'MemberLeaves' || gate === 'LeaveUnfinished';
@@ -84,7 +84,7 @@ export function explainOldData(pod: Pod, snapshot: Snapshot): Reason[] {
     return [];
   const claims = claimsOfOrdinal(snapshot, ordinal);
   const reason = makeReason('DataOfLeftMember', {
-    message: `it has left the application's cluster earlier (hooks.leave), and has returned on its old data in PVC ${truncatedListText(claims.map(nameOf))}`,
+    message: `it has left the application's cluster earlier (hooks.leave), and has returned on its old data in ${claimsText(claims.map(nameOf))}`,
     opens:
       'if its log shows that the application refuses that data, and the other members have it all, delete it, and the member joins as a new one:',
     commands: [

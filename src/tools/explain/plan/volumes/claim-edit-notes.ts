@@ -26,7 +26,7 @@ import {
   claimWritesOf,
 } from '../../../../statefulset/controller/plan/volumes/claim-writes.ts';
 import { claimsOfSet, findNamed, newestEvent, newestWarning, type ClusterFacts } from '../facts.ts';
-import { truncatedListText, type Note } from '../reason.ts';
+import { claimsText, truncatedListText, type Note } from '../reason.ts';
 
 /** One edited field, and the PVCs that lack the same value of it. */
 interface Lack {
@@ -41,10 +41,10 @@ export function notesOnClaimTemplateChange(set: AnySet, facts: ClusterFacts): No
     if (isInvalidLabel(lack))
       return asWarning(
         'invalid-claim-label',
-        `${fieldText(lack)} is invalid, so the API server rejects it for ${claimsText(lack.claims)}, and no new member can get a PVC`,
+        `${fieldText(lack)} is invalid, so the API server rejects it for ${claimsText(lack.claims.map(nameOf))}, and no new member can get a PVC`,
       );
     return isPassedOn(lack.field, lack.value)
-      ? `${fieldText(lack)} is set on ${claimsText(lack.claims)}, without a restart`
+      ? `${fieldText(lack)} is set on ${claimsText(lack.claims.map(nameOf))}, without a restart`
       : unreachedText(set, lack);
   });
 }
@@ -88,9 +88,6 @@ function lacksOf(set: AnySet, edits: readonly ClaimEdit[]): Lack[] {
   return [...lacks.values()];
 }
 
-const claimsText = (claims: readonly PersistentVolumeClaim[]) =>
-  `${claims.length > 1 ? 'PVCs' : 'PVC'} ${truncatedListText(claims.map(nameOf))}`;
-
 function fieldText({ field, value }: Lack): string {
   const key = metadataKeyOf(field);
   if (key !== undefined) return `the ${field.startsWith(LABEL) ? 'label' : 'annotation'} ${key}`;
@@ -100,7 +97,7 @@ function fieldText({ field, value }: Lack): string {
 function unreachedText(set: AnySet, lack: Lack): string {
   const { field, value, claims } = lack;
   const what = fieldText(lack);
-  const where = claimsText(claims);
+  const where = claimsText(claims.map(nameOf));
   const key = metadataKeyOf(field);
   if (key !== undefined) {
     const verb = field.startsWith(LABEL) ? 'label' : 'annotate';
@@ -205,5 +202,5 @@ function groupedByText<T extends { readonly claim: PersistentVolumeClaim }>(
     group.claims.push(item.claim);
     groups.set(text(''), group);
   }
-  return [...groups.values()].map(({ text, claims }) => text(claimsText(claims)));
+  return [...groups.values()].map(({ text, claims }) => text(claimsText(claims.map(nameOf))));
 }
