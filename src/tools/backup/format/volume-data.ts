@@ -15,6 +15,9 @@ import type { VolumeMeasure } from './volume-record.ts';
 
 type Claims = readonly PersistentVolumeClaim[];
 
+/** It bounds the snapshots, the helper pods and the restic processes of a backup. */
+export const NAMESPACES_AT_ONCE = 4;
+
 export interface MountedClaims {
   /** The PVCs of one namespace, in the order of their mounts. */
   readonly claims: Claims;
@@ -144,6 +147,8 @@ export interface ExternalVolumeStore {
   reader(backup: { readonly name: string; readonly info: BackupInfo }): VolumeReader;
   /** Has later backups of the namespace read back. Undefined stands for the descriptions. */
   markDamaged(namespace: string | undefined): Promise<void>;
+  /** Forgets the snapshots that this command has made unnecessary. It only warns of failures. */
+  forgetUnneeded(): Promise<void>;
   /** Frees the space of deleted backups, and checks a share of the data. */
   maintain(namespace: string | undefined): Promise<MaintenanceResult[]>;
 }

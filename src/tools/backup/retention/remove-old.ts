@@ -61,6 +61,7 @@ export async function removeBackups(
       work.warn(`the old backup ${name} could not be deleted: ${errorMessage(error)}`);
     }
   }
+  await place.engine?.forgetUnneeded();
   return { deleted, refused };
 }
 

@@ -21,7 +21,7 @@ test('only restic snapshots that Ordinal created, and that no backup can need, a
     snapshot('first pass', DONE),
     snapshot('last pass', DONE),
     snapshot('of a running backup', RUNNING),
-    snapshot('its parent', DONE, { hostname: rewrittenSnapshotHost(RUNNING, 'x') }),
+    snapshot('its parent', DONE, { hostname: rewrittenSnapshotHost(RUNNING) }),
   ];
   const needed = new Map([
     [DAMAGED, undefined],

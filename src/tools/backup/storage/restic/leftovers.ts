@@ -19,7 +19,7 @@ export const tagsOf = (location: string, backup: string) => [
  * The host name for a snapshot that `restic rewrite` creates. Such a snapshot keeps the tags of its
  * original, so the host name has to identify the backup.
  */
-export const rewrittenSnapshotHost = (backup: string, unique: string) => `${backup}_${unique}`;
+export const rewrittenSnapshotHost = (backup: string) => `${backup}_parent`;
 
 export function backupOf({ hostname = '', tags }: ListedResticSnapshot): string | undefined {
   const tagged = tags?.find((tag) => tag.startsWith(BACKUP))?.slice(BACKUP.length);

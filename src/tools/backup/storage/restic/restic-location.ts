@@ -1,5 +1,4 @@
 // Backups in restic repositories. A backup exists once its description has been stored.
-import { errorMessage } from '../../../../core/base/errors.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { readDescription } from '../../format/backup-description.ts';
@@ -11,7 +10,7 @@ import { DescriptionSnapshots } from './descriptions.ts';
 import { checkAndPruneRepositories } from './maintain.ts';
 import { Repositories } from './repositories.ts';
 import { resticReader } from './restic-reader.ts';
-import { forgetLeftovers, type ResticStore } from './restic-store.ts';
+import { forgetLater, forgetPending, type ResticStore } from './restic-store.ts';
 import { ResticWriter } from './restic-writer.ts';
 
 /** Throws OrdinalError `ORD_RESTIC`. The repository is created with the first backup. */
@@ -55,26 +54,19 @@ export async function resticLocation(
     async remove(backup) {
       const namespaces = new Set((await snapshotsOf(backup)).map(namespaceOfSnapshot));
       await descriptions.remove(backup);
-      for (const namespace of namespaces) {
-        await forgetLeftovers(store, { namespace, own: new Map([[backup, []]]) }).catch(
-          (error: unknown) => {
-            work.signal.throwIfAborted();
-            work.warn(
-              `the volumes of ${backup} are left for a later prune: ${errorMessage(error)}`,
-            );
-          },
-        );
-      }
+      for (const namespace of namespaces)
+        forgetLater(store, { namespace, own: new Map([[backup, []]]) });
     },
     engine: {
       writer: (backup, tally, cluster) => new ResticWriter(store, { backup, tally, cluster }),
       reader: (backup) => resticReader(store, backup),
       markDamaged: (namespace) =>
         descriptions.list().then(() => descriptions.damage.add(namespace)),
+      forgetUnneeded: () => forgetPending(store),
       maintain: (namespace) => checkAndPruneRepositories(store, namespace),
     },
   };
-  const store: ResticStore = { place, repositories, descriptions };
+  const store: ResticStore = { place, repositories, descriptions, pending: new Map() };
   return place;
 }
 

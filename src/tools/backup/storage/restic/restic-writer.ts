@@ -4,7 +4,6 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
-import { nameSuffix, systemRandom } from '../../../../core/base/random.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import {
   findPruneExpression,
@@ -60,7 +59,7 @@ import {
   withLockRetries,
   type ListedResticSnapshot,
 } from './outcome.ts';
-import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
+import { forgetLater, storedSnapshots, type ResticStore } from './restic-store.ts';
 import { parseFileSurvey, fileSurveyScript, type FileSurvey } from './survey.ts';
 
 /**
@@ -77,6 +76,11 @@ const WRITEBACK_SECONDS = 120;
  * the downtime.
  */
 const STOPPED_LOCK_MS_MAX = 30_000;
+
+/** `rewrite` has no JSON output. Without this line there is no parent, and every file is read. */
+const REWRITTEN = /^saved new snapshot ([0-9a-f]{8,64})$/gm;
+/** A repair has removed a part of the parent. restic then reports the backup as incomplete. */
+const LOST_DIRECTORY = /tree [0-9a-f]{64} is not known/;
 
 interface NewBackup {
   readonly backup: string;
@@ -96,6 +100,8 @@ interface Preparation {
   readonly survey?: FileSurvey;
   /** Absent: every file is read. */
   readonly parent?: string | undefined;
+  /** The pod has just read the parent. Otherwise that may be gone from the repository. */
+  readonly isCached?: boolean;
 }
 
 interface Pass extends Preparation, Pick<MountedClaims, 'snapshotMs' | 'isStopped'> {
@@ -146,8 +152,12 @@ export class ResticWriter implements VolumeWriter {
     work: OperationContext,
   ): Promise<void> {
     const passes: Pass[] = [];
-    for (const volume of await this.#volumesOf(shell, { claims }, work))
-      passes.push({ volume, ...(await this.#prepare(volume, work)) });
+    for (const volume of await this.#volumesOf(shell, { claims }, work)) {
+      const { parent, ...rest } = await this.#prepare(volume, work);
+      // This loads the parent's directories into the cache while the member still runs.
+      const isUsable = parent && (rest.isCached || (await hasSnapshot(volume.restic, parent)));
+      passes.push({ volume, ...rest, ...(isUsable && { parent }) });
+    }
     let stopping: Promise<boolean> | undefined;
     for (const pass of passes)
       await this.#finalPass({ ...pass, stop: () => (stopping ??= stop()) }, work);
@@ -189,11 +199,7 @@ export class ResticWriter implements VolumeWriter {
       this.#store.descriptions.namespaces.add(namespaceIn(claim));
     for (const namespace of new Set(snapshots.map(namespaceOfSnapshot))) {
       const own = new Map([[this.#wanted.backup, snapshots]]);
-      await forgetLeftovers(this.#store, {
-        namespace,
-        own,
-        snapshots: await this.#listed(namespace),
-      });
+      forgetLater(this.#store, { namespace, own, snapshots: await this.#listed(namespace) });
     }
     return { format: RESTIC_FORMAT, snapshots };
   }
@@ -248,19 +254,13 @@ export class ResticWriter implements VolumeWriter {
         `the files of PVC ${keyOf(claim)} cannot be listed`,
       );
     if (!last || !survey.doubtful) return { survey };
-    // Both `stats` and `rewrite` load the parent snapshot's directories into the cache while the
-    // member still runs.
-    if (survey.doubtful.length === 0) {
-      const { stdout } = await restic(['stats', '--no-lock', last.id]);
-      // restic 0.19.0 prints lines of progress beside the JSON.
-      const isPresent = /"snapshots_count":1\b/.test(stdout.toString());
-      return { survey, parent: isPresent ? last.id : undefined };
-    }
-    const host = rewrittenSnapshotHost(this.#wanted.backup, nameSuffix(systemRandom));
+    if (survey.doubtful.length === 0) return { survey, parent: last.id };
+    const host = rewrittenSnapshotHost(this.#wanted.backup);
     const exclusions = survey.doubtful.map((entry) => `--exclude=${entry}`);
     const locking = withLockRetries(restic, { ...work, waitMs: timeoutOf(work) });
-    await locking(['rewrite', '--quiet', `--new-host=${host}`, ...exclusions, last.id]);
-    return { survey, parent: (await listSnapshots(restic, [`--host=${host}`]))[0]?.id };
+    const words = ['rewrite', '--json=false', `--new-host=${host}`, ...exclusions, last.id];
+    const saved = [...(await locking(words)).stdout.toString().matchAll(REWRITTEN)];
+    return { survey, parent: saved.at(-1)?.[1], isCached: true };
   }
 
   async #finalPass(pass: Pass, work: OperationContext): Promise<void> {
@@ -333,26 +333,37 @@ export class ResticWriter implements VolumeWriter {
     const source = isRaw
       ? ['--stdin-from-command', `--stdin-filename=${RAW_FILE}`, '--', 'cat', path]
       : ['--one-file-system', ...excluded.map((entry) => `--exclude=${path}/${entry}`), '.'];
-    const words = [
+    const wordsWith = (id: string | undefined) => [
       'backup',
       ...tagsOf(this.#store.repositories.tag, this.#wanted.backup),
       `--tag=pvc=${nameOf(claim)}`,
       // Counting the files in advance would lengthen the downtime.
-      ...(parent ? [`--parent=${parent}`, '--no-scan'] : ['--force']),
+      ...(id ? [`--parent=${id}`, '--no-scan'] : ['--force']),
       ...source,
     ];
-    const runIn = (directory: string) =>
-      withLockRetries((all) => restic(all, { what, directory, gate }), { ...work, waitMs })(words);
-    let outcome = await runIn(isRaw ? '/' : path);
+    const runIn = (directory: string, id?: string) => {
+      const run = (all: readonly string[]) => restic(all, { what, directory, gate });
+      return withLockRetries(run, { ...work, waitMs })(wordsWith(id));
+    };
+    let outcome = await runIn(isRaw ? '/' : path, parent);
     if (outcome.exitCode === 1 && !isRaw) {
       const standIn = (await outputOf(shell, standInScript(path, excluded))).trim();
       if (standIn !== '') outcome = await runIn(standIn);
     }
+    // Asking for the parent first would open the repository once more in every backup.
+    const isGone = parent && outcome.exitCode === 1 && !(await hasSnapshot(restic, parent));
+    if (isGone || LOST_DIRECTORY.test(outcome.stderr.toString())) outcome = await runIn(path);
     const isIncomplete = outcome.exitCode === RESTIC_EXIT.incomplete;
     if (!isIncomplete) stdoutOrThrow(outcome, `store PVC ${keyOf(claim)}`);
     const unread = isIncomplete ? lastErrorsOf(outcome) : undefined;
     return { summary: resticSummaryOf(outcome.stdout) ?? {}, unread };
   }
+}
+
+async function hasSnapshot(restic: HelperRestic, id: string): Promise<boolean> {
+  const { stdout } = await restic(['stats', '--no-lock', id]);
+  // restic 0.19.0 prints lines of progress beside the JSON.
+  return /"snapshots_count":1\b/.test(stdout.toString());
 }
 
 /**
