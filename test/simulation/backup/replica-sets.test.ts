@@ -89,13 +89,14 @@ describe.skipIf(!hasGnuTar)('a backup', () => {
   test(
     "stops a primary without snapshots only after its replica's snapshot",
     withReplica(async (app) => {
-      const claim = addressOf('PersistentVolumeClaim', 'data-db-0');
-      const annotations = { 'volume.kubernetes.io/storage-provisioner': 'plain.example.com' };
-      await app.site.patch(claim, { metadata: { annotations } });
+      await app.denySnapshots();
+      const stopped: string[] = [];
+      app.site.onStop = ({ metadata }) => stopped.push(metadata.name!);
       expect(await backUp(app, { allowDowntime: true })).toEqual({
         order: ['read', 'db'],
         leftOut: [],
       });
+      expect(stopped.filter((name) => /^(db|read)-0$/.test(name))).toEqual(['db-0']);
     }),
   );
 });

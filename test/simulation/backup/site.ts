@@ -59,6 +59,8 @@ export class Site {
   onStop: (pod: Pod) => void = () => {};
   /** Called with the name of each new PersistentVolume. */
   onVolume: (name: string) => void = () => {};
+  /** Called with the handle of each snapshot that the driver takes. It may throw. */
+  onSnapshot: (handle: string) => void = () => {};
   /** What a search in a member's container prints. By default, its image has no shell. */
   search: (script: string) => string = () => '';
   /** The exit code of `sync` in a member's container. */
@@ -115,7 +117,10 @@ export class Site {
       volumesDirectory: '/volumes',
       volumeBackend: noVolumeBackend,
       snapshotBackend: {
-        take: () => Promise.resolve({ takenAtMs: clock.now(), frozenMs: 0 }),
+        async take(sources) {
+          for (const { handle } of sources) site.onSnapshot(handle);
+          return { takenAtMs: clock.now(), frozenMs: 0 };
+        },
         delete: () => Promise.resolve(),
       },
       controllers: selectControllers(CONTROLLERS, { hasNodes: true }),
@@ -124,7 +129,7 @@ export class Site {
       emulatedVersion: DEFAULT_VERSION,
     });
     time.activity.push(() => store.revision);
-    const site = new Site(embedded, options);
+    const site: Site = new Site(embedded, options);
     await site.#addNodes(name);
     return site;
   }

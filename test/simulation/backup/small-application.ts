@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import type { PersistentVolumeClaim } from '../../../src/core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
 import { statusError } from '../../../src/core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
@@ -114,9 +115,22 @@ export class SmallApplication {
     await this.settle();
   }
 
+  /** Gives the first member's volume a provisioner that has no snapshots. */
+  async denySnapshots(where = namespace): Promise<void> {
+    const claim = { ...CLAIM, metadata: { ...CLAIM.metadata, namespace: where } };
+    const { spec } = (await this.site.get(claim)) as PersistentVolumeClaim;
+    const volume = { ...CLAIM, kind: 'PersistentVolume', metadata: { name: spec!.volumeName! } };
+    const annotated = (key: string) => ({ metadata: { annotations: { [key]: 'plain.test' } } });
+    await this.site.patch(claim, annotated('volume.kubernetes.io/storage-provisioner'));
+    await this.site.patch(volume, annotated('pv.kubernetes.io/provisioned-by'));
+  }
+
   async write(text: string, file = 'table'): Promise<void> {
     for (const claim of await this.site.list('v1', 'PersistentVolumeClaim'))
-      writeFileSync(join(await this.site.directoryOf(namespace, nameOf(claim)), file), text);
+      writeFileSync(
+        join(await this.site.directoryOf(namespaceOf(claim), nameOf(claim)), file),
+        text,
+      );
   }
 
   async read(): Promise<string> {

@@ -12,7 +12,9 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { StatusError } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
+import { mapInLanes } from '../../../core/base/all-or-first-error.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
+import { Turns } from '../../../core/base/turns.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import { listPods } from '../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
@@ -21,18 +23,26 @@ import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import type { LeftOutItem } from '../format/backup-format.ts';
 import { excludedPaths } from '../format/exclusions.ts';
 import { missingData } from '../format/partial.ts';
-import { byNamespace, claimUsers } from '../objects/claim-users.ts';
+import { NAMESPACES_AT_ONCE } from '../format/volume-data.ts';
+import { byNamespace, claimUsers, podsUsing } from '../objects/claim-users.ts';
 import { claimWorkloads } from '../objects/claim-workloads.ts';
 import { isUnexpectedObjectError } from '../objects/stored-objects.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
 import { isFullTarget } from '../storage/full-target.ts';
 import { listBlockingRestores } from '../unfinished/read-unfinished.ts';
+import { hookOf } from './hooks/plan-hooks.ts';
+import { copyInLanes } from './in-lanes.ts';
 import { latePrimaries } from './late-primaries.ts';
 import { primariesLast, replicaClaimsIn, replicatesFrom } from './plan/primaries-last.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './snapshots/backup-snapshots.ts';
 import { snapshotClasses } from './snapshots/snapshot-classes.ts';
-import { snapshotError, SnapshotFailed, type OnFailure } from './snapshots/snapshots.ts';
+import {
+  DriverFailed,
+  snapshotError,
+  SnapshotFailed,
+  type OnFailure,
+} from './snapshots/snapshots.ts';
 import { backUpWithoutSnapshots } from './stopped/backup-stopped.ts';
 import { copyWhileInUse } from './stopped/copy-directly.ts';
 import { claimsWithDowntime, type DowntimeOptions } from './stopped/copy-or-stop.ts';
@@ -73,15 +83,17 @@ export async function backUpClaims(
   const onCutShort: NamespaceBackup['onCutShort'] = (claims, reason) => {
     for (const claim of claims) leaveOut(claim, 'skipped', reason);
   };
+  const readable: PersistentVolumeClaim[] = [];
   const retryable = new Set<PersistentVolumeClaim>();
   const onFailure: OnFailure = (claims, error) => {
     work.signal.throwIfAborted();
     if (!continuesAfterFailure || !concernsVolume(error)) throw error;
     const action = error instanceof OrdinalError && error.action ? ` (${error.action})` : '';
     for (const claim of claims) leaveOut(claim, 'failed', errorMessage(error) + action);
-    if (!isPermanent(error)) for (const claim of claims) retryable.add(claim);
+    // The snapshots of other namespaces may have taken the room that this one needed.
+    const wasCrowded = error instanceof DriverFailed && byNamespace(readable).length > 1;
+    if (wasCrowded || !isPermanent(error)) for (const claim of claims) retryable.add(claim);
   };
-  const readable: PersistentVolumeClaim[] = [];
   const mayHaveClaims = (object: KubernetesObject) => isClaim(object) || !!podTemplateOf(object);
   for (const near of byNamespace(objects.filter(mayHaveClaims))) {
     const awaited = await claimsAwaitingRestore(cluster, near).catch((error: unknown) =>
@@ -102,9 +114,13 @@ export async function backUpClaims(
   // Starts the idle work now, so that it does not lengthen the time for which a member is stopped.
   if (withoutSnapshots) output.idleWork?.start();
   const replicas = replicaClaimsIn(objects);
-  const backup = { ...wanted, replicas, onFailure, onCutShort };
+  const turns = { copies: new Turns(), freezes: new Turns() };
+  const backup = { ...wanted, replicas, turns, onFailure, onCutShort };
   const namespaces = primariesLast(byNamespace(readable), (claims) => claims, replicas);
-  for (const claims of namespaces) await copyClaims(cluster, { ...backup, claims }, work);
+  const copy = (claims: NamespaceBackup['claims'], own: OperationContext) =>
+    copyNamespace(cluster, { ...backup, claims }, own);
+  await copyInLanes({ namespaces, replicas, copy }, work);
+  // One at a time, because a copy may have failed for lack of room beside the others.
   for (const claims of namespaces) {
     const users = claimUsers(claims, { objects, pods: [] });
     const failed = claimsOfSameApplications([...retryable], users);
@@ -122,6 +138,22 @@ export async function backUpClaims(
   }
   await dropUnconfirmed(cluster, { claims: readable, output, onFailure });
   return missing;
+}
+
+/** `work` is also interrupted when the copy of another namespace ends the backup. */
+async function copyNamespace(
+  cluster: OpenCluster,
+  backup: NamespaceBackup & DowntimeOptions,
+  work: OperationContext,
+): Promise<void> {
+  // This bounds the snapshots and helper pods that exist at once.
+  await Promise.all(backup.output.cleanups ?? []);
+  work.signal.throwIfAborted();
+  const onFailure: OnFailure = (claims, error) => {
+    work.signal.throwIfAborted();
+    backup.onFailure(claims, error);
+  };
+  await copyClaims(cluster, { ...backup, onFailure }, work);
 }
 
 /** Copies some PVCs of one namespace. */
@@ -152,7 +184,8 @@ async function dropUnconfirmed(
   { client }: OpenCluster,
   { claims, output, onFailure }: Pick<NamespaceBackup, 'claims' | 'output' | 'onFailure'>,
 ): Promise<void> {
-  for (const near of byNamespace(claims.filter((claim) => output.measures.has(keyOf(claim))))) {
+  const stored = byNamespace(claims.filter((claim) => output.measures.has(keyOf(claim))));
+  await mapInLanes(stored, NAMESPACES_AT_ONCE, async (near) => {
     const namespace = namespaceOf(near[0]!);
     const listing = listAll(client.resource(persistentVolumeClaims), { namespace });
     for (const claim of near) {
@@ -172,7 +205,7 @@ async function dropUnconfirmed(
         await discardVolumes(output, [claim]);
       }
     }
-  }
+  });
 }
 
 /**
@@ -240,15 +273,14 @@ async function backUpNamespace(
   namespace: NamespaceBackup & DowntimeOptions,
   work: OperationContext,
 ) {
-  const { claims, objects, output, onFailure, hooks, databases } = namespace;
+  const { claims, objects, output, onFailure, hooks, databases, turns } = namespace;
   const classes = snapshotClasses(cluster.client);
   const fromSnapshots: PersistentVolumeClaim[] = [];
   const direct: PersistentVolumeClaim[] = [];
   const lacksSnapshots = async (claim: PersistentVolumeClaim) =>
     typeof (await classes.ofClaim(claim)) === 'string';
   const stopped = await claimsWithDowntime(namespace, lacksSnapshots);
-  if (stopped.length > 0)
-    await backUpWithoutSnapshots(cluster, { ...namespace, claims: stopped }, work);
+  await backUpWithoutSnapshots(cluster, { ...namespace, claims: stopped }, work);
   const rest = claims.filter((claim) => !stopped.includes(claim));
   const running = namespace.allowDowntime
     ? await stopSplitDatabases(cluster, { ...namespace, claims: rest }, work)
@@ -260,27 +292,27 @@ async function backUpNamespace(
     else if (typeof found === 'string') onFailure([claim], snapshotError(claim, found));
     else fromSnapshots.push(claim);
   }
-  const cleanup =
-    fromSnapshots.length > 0
-      ? await backUpFromSnapshots(
-          cluster,
-          { ...namespace, claims: fromSnapshots, direct },
-          work,
-        ).catch((error: unknown) => onFailure(fromSnapshots, error))
-      : undefined;
+  const copySnapshots = () =>
+    backUpFromSnapshots(cluster, { ...namespace, claims: fromSnapshots, direct }, work).catch(
+      (error: unknown) => onFailure(fromSnapshots, error),
+    );
+  const cleanup = fromSnapshots.length > 0 ? await turns.copies.together(copySnapshots) : undefined;
   // If direct copies follow, wait for the cleanup: a quota may not allow the next helper pod until
   // the last one is gone.
   if (direct.length === 0 && cleanup && output.cleanups) output.cleanups.push(cleanup.done);
   else await cleanup?.done;
   if (direct.length === 0) return;
-  const pods = await listPods(cluster.client, namespaceOf(direct[0]!));
-  for (const user of claimUsers(direct, { objects, pods })) {
-    await copyWhileInUse(cluster, { ...user, output, hooks, databases }, work).catch(
-      (error: unknown) => {
-        onFailure(user.claims, error);
-      },
-    );
-  }
+  const readPods = () => listPods(cluster.client, namespaceOf(direct[0]!));
+  const copyDirectly = async () => {
+    for (const user of claimUsers(direct, { objects, pods: await readPods() })) {
+      await copyWhileInUse(cluster, { ...user, output, hooks, databases }, work).catch(
+        (error: unknown) => onFailure(user.claims, error),
+      );
+    }
+  };
+  // A hook may keep the application locked until its copy has ended.
+  const isLocked = podsUsing(direct, await readPods()).some((pod) => hookOf(pod, 'before', hooks));
+  await (isLocked ? turns.copies.alone(copyDirectly) : turns.copies.together(copyDirectly));
 }
 
 function isOfRunningMember(claim: PersistentVolumeClaim, objects: readonly KubernetesObject[]) {

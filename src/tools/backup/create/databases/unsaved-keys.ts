@@ -2,6 +2,7 @@
 import { containerStatusOf } from '../../../../core/api/core/pod/container-status.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { Turns } from '../../../../core/base/turns.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import {
   timeoutOf,
@@ -51,6 +52,8 @@ export class UnsavedKeys {
   readonly #servers = new Map<string, SavedServer>();
   /** The UIDs of pods. A later look finds nothing to save, but the earlier dump is not flushed. */
   readonly #unflushed = new Set<string>();
+  /** A save may double a server's memory, and the servers of several namespaces share nodes. */
+  readonly #saves = new Turns();
 
   constructor(cluster: OpenCluster, work: OperationContext) {
     this.#cluster = cluster;
@@ -75,7 +78,7 @@ export class UnsavedKeys {
         uidOf(earlier.pod) === uidOf(pod);
       const saved = isFinal
         ? earlier!
-        : await this.#saveServer(save, server, { ...running, claims });
+        : await this.#saves.alone(() => this.#saveServer(save, server, { ...running, claims }));
       this.#servers.set(key, saved);
       isSaved &&= saved.missing.length === 0 || saved.needsStop;
     }

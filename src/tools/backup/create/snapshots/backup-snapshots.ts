@@ -1,7 +1,9 @@
 // Backs up the PVCs of one namespace from snapshots, while their pods keep running.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
 import { allOrFirstError } from '../../../../core/base/all-or-first-error.ts';
+import type { Turns } from '../../../../core/base/turns.ts';
 import { listPods } from '../../../../core/client/list-pods.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { planHelper, withHelper } from '../../../../core/volume-copy/helper-job.ts';
@@ -36,6 +38,7 @@ import {
 } from './retained-copies.ts';
 import { runningPodsOn } from './running-pods.ts';
 import { mountSnapshots, type SnapshotClaims } from './snapshot-claims.ts';
+import { claimProvisionerOf } from './snapshot-classes.ts';
 import {
   snapshotClaimName,
   snapshotReaderRequest,
@@ -56,6 +59,8 @@ export interface NamespaceBackup {
   /** All objects of the backup. */
   readonly objects: readonly KubernetesObject[];
   readonly replicas: ReplicaClaims;
+  /** The namespaces that are copied at once share these. */
+  readonly turns: { readonly copies: Turns; readonly freezes: Turns };
   readonly output: BackupOutput;
   readonly onFailure: OnFailure;
   /** Gets the PVCs that are not copied, because another member has not returned. */
@@ -169,7 +174,7 @@ interface SnapshotTaking extends SnapshotBackup {
 
 /** Runs the hooks around the snapshots. `gaps` has what the snapshot of a PVC is known to lack. */
 async function takeFlushed(cluster: OpenCluster, taking: SnapshotTaking, work: OperationContext) {
-  const { claims, direct, hooks, databases, output, trial, request, replicas } = taking;
+  const { claims, direct, hooks, databases, output, trial, request, replicas, turns } = taking;
   const flusher = new VolumeFlusher(cluster, work);
   const prepare = (volumes: PodVolumes) => {
     const hook = hookOf(volumes.pod, 'before', hooks);
@@ -177,14 +182,20 @@ async function takeFlushed(cluster: OpenCluster, taking: SnapshotTaking, work: O
     const wanted = { ...volumes, claims: own, helper: output.volumes.helper };
     return flusher.prepare(wanted, Promise.allSettled([trial]));
   };
-  let snapshots: ClaimSnapshot[];
-  try {
-    await allOrFirstError(runningPodsOn(claims, taking).map(prepare));
-    snapshots = await withHooks(cluster, { claims, hooks, work }, async (onCut) => {
+  const take = async () => {
+    work.signal.throwIfAborted();
+    return await withHooks(cluster, { claims, hooks, work }, async (onCut) => {
       await flusher.flush();
       void flusher.removeHelpers();
       return await takeSnapshots(cluster.client, { ...request, replicas, onCut }, work);
     });
+  };
+  let snapshots: ClaimSnapshot[];
+  try {
+    await allOrFirstError(runningPodsOn(claims, taking).map(prepare));
+    // Ordinal's own driver pauses the writers while it copies, which other copies would prolong.
+    const freezes = claims.some((claim) => claimProvisionerOf(claim) === LOCAL_PROVISIONER);
+    snapshots = await (freezes ? turns.freezes.alone(take) : take());
   } finally {
     await flusher.removeHelpers();
   }

@@ -334,10 +334,10 @@ async function awaitSnapshot(
     if (status?.creationTime && !isOwnDriver) return undefined;
     failedMs = message === undefined ? undefined : (failedMs ?? nowMs);
     if (message === undefined || nowMs - (failedMs ?? nowMs) < FINAL_ERROR_MS) return undefined;
+    if (MISCONFIGURED.test(message)) throw new SnapshotFailed(source, message);
     // The error of a third-party CSI driver is not final, because the request is retried.
-    const isFinal = isOwnDriver || MISCONFIGURED.test(message);
-    if (isFinal || nowMs - (failedMs ?? nowMs) > timeoutOf(work))
-      throw new SnapshotFailed(source, message);
+    if (isOwnDriver || nowMs - (failedMs ?? nowMs) > timeoutOf(work))
+      throw new DriverFailed(source, message);
     if (!isReported) work.warn(`the snapshot of ${source} is being retried: ${message}`);
     isReported = true;
     return undefined;
@@ -361,6 +361,9 @@ export class SnapshotFailed extends OrdinalError {
     });
   }
 }
+
+/** The request was sound, so another one may succeed. */
+export class DriverFailed extends SnapshotFailed {}
 
 /** A temporary PVC with the data of a snapshot. */
 export function claimFromSnapshot(

@@ -31,11 +31,21 @@ const ATTEMPTS_MAX = 2;
  */
 const OF_ONE_MEMBER = ['ORD_HELPER_POD', 'ORD_TIMEOUT', 'ORD_BACKUP_STOP'];
 
+/**
+ * Nothing else is copied meanwhile, because that would lengthen the downtime. The turn comes before
+ * the checks and the first pass, so that a wait makes neither stale.
+ */
 export async function backUpWithoutSnapshots(
   cluster: OpenCluster,
   backup: NamespaceBackup,
   work: OperationContext,
 ): Promise<void> {
+  if (backup.claims.length > 0)
+    await backup.turns.copies.alone(() => copyUsers(cluster, backup, work));
+}
+
+async function copyUsers(cluster: OpenCluster, backup: NamespaceBackup, work: OperationContext) {
+  work.signal.throwIfAborted();
   const { claims, output, onFailure } = backup;
   const users = await currentUsers(cluster, backup, claims);
   const claimsOf = ({ members }: BackedUpApplication) => members.flatMap((member) => member.claims);
@@ -73,7 +83,7 @@ async function copyApplication(
 ) {
   const { application, backup } = wanted;
   const { title, sets, members } = application;
-  const writtenBefore = { ...backup.output.written };
+  const { newBytes } = backup.output.written;
   for (let attempt = 1; ; attempt++) {
     const leadership = await followLeadership(cluster.client, members.length > 1 ? sets : []);
     try {
@@ -96,7 +106,7 @@ async function copyApplication(
         backup.output,
         members.flatMap(({ claims }) => claims),
       );
-      Object.assign(backup.output.written, writtenBefore);
+      backup.output.written.newBytes = newBytes;
     } finally {
       leadership.end();
     }

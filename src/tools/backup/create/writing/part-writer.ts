@@ -22,6 +22,8 @@ import type { DeferredTasks } from './deferred-tasks.ts';
 
 /** Each part in flight is in memory, with at most 16 MiB. */
 const WRITES_MAX = 4;
+/** The volumes that are written at once share that limit. Each may exceed it by one part. */
+const writesOfDraft = new WeakMap<BackupDraft, Set<Promise<void>>>();
 
 export interface BackupOutput extends PartWriterOptions {
   /** The name of the new backup. */
@@ -62,6 +64,7 @@ export class PartWriter {
   readonly #earlierParts: ReadonlyMap<string, BackupFileReference>;
   readonly #cutter = new PartCutter();
   readonly #running = new Set<Promise<void>>();
+  readonly #allWrites: Set<Promise<void>>;
   /** The digest of each part, once it is stored. */
   readonly #digests: string[] = [];
   #segmentParts: IndexedPart[] = [];
@@ -73,6 +76,8 @@ export class PartWriter {
   constructor(source: PartSource, output: PartWriterOptions) {
     this.#source = source;
     this.#output = output;
+    this.#allWrites = writesOfDraft.get(output.draft) ?? new Set();
+    writesOfDraft.set(output.draft, this.#allWrites);
     const parts = source.earlierSegments.flatMap((segment) => segment.parts);
     this.#earlierParts = new Map(parts.map((part) => [part.id, part]));
   }
@@ -163,9 +168,13 @@ export class PartWriter {
   async #begin(task: () => Promise<void>): Promise<void> {
     const one = task()
       .catch((error: unknown) => void (this.#failed ??= { error }))
-      .finally(() => this.#running.delete(one));
+      .finally(() => {
+        this.#running.delete(one);
+        this.#allWrites.delete(one);
+      });
     this.#running.add(one);
-    if (this.#running.size >= WRITES_MAX) await Promise.race(this.#running);
+    this.#allWrites.add(one);
+    while (this.#allWrites.size >= WRITES_MAX) await Promise.race(this.#allWrites);
     if (this.#failed) throw this.#failed.error;
   }
 
