@@ -1,22 +1,28 @@
 // Backups in restic on the real cluster with MinIO, beside plain restic in a pod. It needs what
 // test/real/cluster.sh needs, minio and restic on the PATH, and about 40 GB of disk.
 // Usage: node bench/restic.mjs [--mebibytes 512,5120] [--data postgresql,files,million]
-//        node bench/restic.mjs --namespaces
+//        node bench/restic.mjs --namespaces [--counts 3,30] [--against REV]
+//        node bench/restic.mjs --downtime [--against REV]
 //        node bench/restic.mjs --hourly-check
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { buildsToMeasure } from './support/against.mjs';
 
 const { values: options } = parseArgs({
   options: {
     mebibytes: { type: 'string', default: '512,5120' },
     namespaces: { type: 'boolean' },
+    counts: { type: 'string', default: '3,30' },
+    downtime: { type: 'boolean' },
+    against: { type: 'string' },
     'hourly-check': { type: 'boolean' },
     data: { type: 'string', default: 'postgresql,files,million' },
   },
 });
-const growth = options.namespaces ? 'nights' : options['hourly-check'] && 'checks';
+const growth = ['namespaces', 'downtime', 'hourly-check'].find((name) => options[name]);
+const builds = JSON.stringify(buildsToMeasure());
 const home = mkdtempSync('/srv/bench-restic-');
 const directory = join(home, 'cluster');
 const script = join(import.meta.dirname, '../test/real/cluster.sh');
@@ -36,7 +42,9 @@ try {
     `PATH=${process.env.PATH}:/usr/sbin`,
     ...inside,
   ];
-  const wanted = growth ? [home, growth] : [home, options.mebibytes, options.data];
+  const wanted = growth
+    ? [home, growth, builds, options.counts]
+    : [home, options.mebibytes, options.data];
   process.exitCode = spawnSync(script, [...words, ...wanted], { stdio: 'inherit' }).status ?? 1;
 } finally {
   cluster('down');

@@ -1,7 +1,9 @@
-// How a night grows with the number of namespaces, and the hourly check with the number of backups.
+// How a night grows with the number of namespaces, how long a member is down among them, and how
+// the hourly check grows with the number of backups.
 // `bench/restic.mjs` runs this file inside the cluster's network.
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { comparison } from './against.mjs';
 import { median, row } from './measures.mjs';
 import {
   apply,
@@ -13,14 +15,18 @@ import {
   SECURE,
   SECURE_POD,
   startMinio,
+  withDowntime,
 } from './restic-stage.mjs';
 
+const [, mode, buildsText, counts] = process.argv.slice(2);
+const builds = JSON.parse(buildsText);
+const ROUNDS = 3;
 const FEW = 3;
 const MANY = 30;
 const location = `restic:${locationOf('cluster')}`;
 
 /** A restricted namespace with a StatefulSet that has 1 MiB of data. */
-function addNamespace(name) {
+function addNamespace(name, storageClassName = 'cloud') {
   const labels = { app: 'db' };
   const container = {
     name: 'main',
@@ -33,7 +39,8 @@ function addNamespace(name) {
     securityContext: SECURE,
     volumeMounts: [{ name: 'data', mountPath: '/data' }],
   };
-  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '64Mi' } } };
+  const resources = { requests: { storage: '64Mi' } };
+  const claim = { accessModes: ['ReadWriteOnce'], storageClassName, resources };
   const spec = {
     selector: { matchLabels: labels },
     template: {
@@ -57,20 +64,43 @@ async function addNamespaces(count) {
   return names;
 }
 
-/** The first night creates the repositories. The second one is measured, and deletes the first. */
-async function nightWith(count) {
-  await addNamespaces(count);
-  const night = () => ordinal(['backup', location, '-A', '--keep=1']);
-  await night();
-  const { seconds, peakMiB } = await measured(night);
-  row(`a night with ${count} namespaces`, `${seconds.toFixed(0)} s, ${peakMiB.toFixed(0)} MiB`);
-  return seconds;
+/**
+ * A first night creates the repositories, and the builds then take turns in them. Each later night
+ * deletes the one before it. Prints the seconds of all rounds, and their medians.
+ */
+async function compareNights(title, { flags = [], around = measured, figure = 'seconds' } = {}) {
+  const night = ({ command }) =>
+    ordinal(['backup', location, '-A', '--keep=1', ...flags], { command });
+  await night(builds[0]);
+  const results = new Map(builds.map((build) => [build, []]));
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const build of round % 2 ? builds.toReversed() : builds) {
+      const { [figure]: seconds, peakMiB } = await around(() => night(build));
+      row(`  ${build.name}`, `${seconds.toFixed(1)} s, ${peakMiB.toFixed(0)} MiB`);
+      results.get(build).push(seconds);
+    }
+  }
+  const medians = [...results.values()].map(median);
+  row(title, `${medians[0].toFixed(1)} s${comparison(builds, medians)}`);
 }
 
-async function compareNights() {
-  const few = await nightWith(FEW);
-  const many = await nightWith(MANY);
-  row(`${MANY} against ${FEW} namespaces`, `${(many / few).toFixed(1)} times`);
+async function compareCounts() {
+  for (const count of counts.split(',').map(Number)) {
+    await addNamespaces(count);
+    await compareNights(`a night with ${count} namespaces`);
+  }
+}
+
+/** One namespace has no snapshots. By its name, others are copied before it and after it. */
+async function compareDowntimes() {
+  const name = 'app-0-local';
+  addNamespace(name, 'local');
+  await addNamespaces(FEW + 1);
+  await compareNights('the downtime of a member without snapshots', {
+    flags: ['--allow-downtime'],
+    around: (night) => withDowntime(name, night),
+    figure: 'downtime',
+  });
 }
 
 /**
@@ -107,7 +137,9 @@ async function compareChecks() {
 
 const stopMinio = await startMinio();
 try {
-  await (process.argv[3] === 'nights' ? compareNights() : compareChecks());
+  await { namespaces: compareCounts, downtime: compareDowntimes, 'hourly-check': compareChecks }[
+    mode
+  ]();
 } finally {
   stopMinio();
 }

@@ -127,11 +127,9 @@ export async function withPeak([program, ...words], { isOver, variables } = {}) 
 }
 
 export const locationOf = (prefix) => `${BUCKET}/${prefix}`;
-export const ordinal = (words, options) =>
-  withPeak(
-    [process.execPath, join(import.meta.dirname, '../../bin/ordinal.js'), ...words],
-    options,
-  );
+const THIS_BUILD = join(import.meta.dirname, '../../bin/ordinal.js');
+export const ordinal = (words, { command = THIS_BUILD, ...options } = {}) =>
+  withPeak([process.execPath, command, ...words], options);
 
 /** Plain restic in a restricted pod, from the creation of the pod to its end. */
 export async function resticPod(namespace, { claim, prefix, script }) {
