@@ -71,9 +71,11 @@ export class TargetFolder {
     const place = this.#prepare(path);
     const descriptor = creating(() => openSync(place, 'wx', attributes.mode & 0o777));
     this.#unfinished = { descriptor, path: place };
+    let written = 0;
     const writeAt = (piece: Buffer, position: number) => {
       for (let at = 0; at < piece.length;)
         at += writeSync(descriptor, piece, at, piece.length - at, position + at);
+      if (piece.length > 0) written = position + piece.length;
     };
     let length = 0;
     const append = (piece: Buffer) => {
@@ -86,7 +88,9 @@ export class TargetFolder {
         ? sparseWriter({ name: displayPath(path), bytes: bytes ?? 0 }, writeAt)
         : append,
       end: () => {
-        ftruncateSync(descriptor, sparse ? bytes : length);
+        // Only a hole at the end needs this call, which costs as much as writing a small file.
+        const size = sparse ? bytes : length;
+        if (written !== size) ftruncateSync(descriptor, size);
         const modified = new Date(Number.parseFloat(attributes.mtime) * 1000);
         if (!Number.isNaN(modified.getTime())) futimesSync(descriptor, modified, modified);
         this.#unfinished = undefined;

@@ -15,14 +15,16 @@ interface ListedFile {
  */
 const keyOf = (path: string) => fromByteString(path).replaceAll(/\uFFFD+/g, '\uFFFD');
 
+const IDENTITY_FIELDS = ['inode', 'size', 'mtime', 'ctime'].map(
+  (name) => new RegExp(`[{,]"${name}":([^,}]+)`),
+);
+
 /**
  * Takes the inode from the line of the listing, because it may be too large for a number. The times
  * tell files apart if an inode was used again during the backup.
  */
 function identityOf(line: string): string | undefined {
-  const fields = ['inode', 'size', 'mtime', 'ctime'].map(
-    (name) => new RegExp(`[{,]"${name}":([^,}]+)`).exec(line)?.[1],
-  );
+  const fields = IDENTITY_FIELDS.map((pattern) => pattern.exec(line)?.[1]);
   return fields.includes(undefined) ? undefined : fields.join();
 }
 
