@@ -1,4 +1,4 @@
-// Lists and reads the files of one snapshot on this machine, and downloads only those.
+// Lists and reads the files of one snapshot on this machine.
 import { posix } from 'node:path';
 import type { TarEntryType } from '../../../../core/archive/tar-entry.ts';
 import type { ExecOutcome } from '../../../../core/client/exec.ts';
@@ -12,10 +12,12 @@ import {
   type FileSink,
 } from '../../format/visit-archive.ts';
 import { ListedFiles } from './listed-files.ts';
+import { isWorthCopying, withLocalCopy, type ReadableSnapshot } from './local-copy.ts';
 import { lineReader, messageOf, type ResticMessage } from './outcome.ts';
-import type { LocalRestic } from './repositories.ts';
+import type { LocalRestic, Repositories } from './repositories.ts';
 
 interface Source {
+  readonly repositories: Repositories;
   readonly restic: LocalRestic;
   readonly snapshot: ResticSnapshot;
   /** Throws unless restic has succeeded. */
@@ -33,22 +35,25 @@ const TYPES: Readonly<Record<string, TarEntryType>> = {
 export async function visitSnapshot(source: Source, visit: ArchiveVisitOptions): Promise<void> {
   const { restic, snapshot, check } = source;
   const { root, begin, needsData } = visit;
-  const dump = async (path: string, onStdout: (piece: Buffer) => void) =>
-    await check(await restic(['dump', '--no-lock', snapshot.id, path], { onStdout }));
-  const copy = async (path: string, sink: FileSink | undefined) => {
-    if (sink) await dump(path, (piece) => sink.write(piece));
+  const original: ReadableSnapshot = { restic, id: snapshot.id };
+  const dump = async (from: ReadableSnapshot, path: string, onStdout: FileSink['write']) =>
+    await check(await from.restic(['dump', '--no-lock', from.id, path], { onStdout }));
+  const copy = async (from: ReadableSnapshot, path: string, sink: FileSink | undefined) => {
+    if (sink) await dump(from, path, (piece) => sink.write(piece));
     sink?.end();
   };
   if (snapshot.kind === 'raw')
-    return await copy(`/${RAW_FILE}`, begin(rawEntry(root, snapshot.bytes)));
+    return await copy(original, `/${RAW_FILE}`, begin(rawEntry(root, snapshot.bytes)));
   const paths = outermost(visit);
   const nodes: ResticMessage[] = [];
   const files = new ListedFiles(begin);
+  let filesWithData = 0;
   const onStdout = lineReader((line) => {
     const node = messageOf(line);
     if (node?.['message_type'] !== 'node') return;
     if (!needsData) return void begin(entryOf(node, root));
     files.addListed(entryOf(node, root), line);
+    if (node['size']) filesWithData++;
     if (paths.includes(String(node['path']))) nodes.push(node);
   });
   const isWhole = paths.includes('/');
@@ -57,19 +62,22 @@ export async function visitSnapshot(source: Source, visit: ArchiveVisitOptions):
     await restic(['ls', '--no-lock', snapshot.id, '--recursive', ...paths], { onStdout }),
   );
   if (!needsData) return;
-  for (const node of isWhole ? [{ path: '/', type: 'dir' }] : nodes) {
-    const entry = entryOf(node, root);
-    const path = String(node['path']);
-    if (entry.type === 'file') await copy(path, files.beginDumped(entry));
-    else if (entry.type === 'symlink')
-      begin({ ...entry, linkName: await targetOfLink(source, path) });
-    else if (entry.type === 'directory') {
-      if (!isWhole) begin(entry);
-      const reader = archiveVisitor({ ...visit, begin: files.beginDumped });
-      await dump(path, (piece) => reader.write(piece));
-      reader.end();
+  const read = async (from = original) => {
+    for (const node of isWhole ? [{ path: '/', type: 'dir' }] : nodes) {
+      const entry = entryOf(node, root);
+      const path = String(node['path']);
+      if (entry.type === 'file') await copy(from, path, files.beginDumped(entry));
+      else if (entry.type === 'symlink')
+        begin({ ...entry, linkName: await targetOfLink(source, path) });
+      else if (entry.type === 'directory') {
+        if (!isWhole) begin(entry);
+        const reader = archiveVisitor({ ...visit, begin: files.beginDumped });
+        await dump(from, path, (piece) => reader.write(piece));
+        reader.end();
+      }
     }
-  }
+  };
+  await (isWorthCopying(snapshot, filesWithData) ? withLocalCopy(source, read) : read());
 }
 
 /** The wanted paths as restic names them, without those that are within another. */

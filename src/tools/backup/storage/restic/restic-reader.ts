@@ -74,7 +74,7 @@ export function resticReader(
     async visit(volume, wanted) {
       const restic = repositories.volumes(homeOf(volume));
       const check = (outcome: ExecOutcome) => judge(outcome, volume, `read PVC ${volume.claim}`);
-      await visitSnapshot({ restic, snapshot: snapshotOf(volume), check }, wanted);
+      await visitSnapshot({ repositories, restic, snapshot: snapshotOf(volume), check }, wanted);
     },
     async open({ client, namespace, shell, volumes }, work) {
       const owner = volumes[0] ? homeOf(volumes[0]) : namespace;
