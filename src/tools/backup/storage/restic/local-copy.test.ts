@@ -59,7 +59,7 @@ test('the copy takes no lock, has a password of its own, and is removed', async 
   const { source, read, leftovers, warnings } = stageWith();
   await withLocalCopy(source, async (copy) => void (await copy!.restic(['dump', copy!.id])));
   expect(read('calls')).toMatch(
-    /^--json init\n--json copy --no-lock .* abc\n--json dump latest\n$/,
+    /^--json init\n--json copy --no-lock .* abc\n--json .*dump latest\n$/,
   );
   expect(read('copy.env')).toContain('RESTIC_FROM_REPOSITORY=s3:host/bucket/volumes-shop\n');
   expect(read('copy.env')).toContain('RESTIC_FROM_PASSWORD=key of shop\n');

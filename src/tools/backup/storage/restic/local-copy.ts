@@ -104,6 +104,6 @@ async function copyInto(folder: string, source: CopySource): Promise<ReadableSna
   stdoutOrThrow(await restic(['init']), 'create a repository');
   const words = ['copy', '--no-lock', '--quiet', '--compression=off', snapshot.id];
   stdoutOrThrow(await fromSource(words), 'copy the snapshot');
-  // The copy has another ID, and is the only snapshot.
-  return { restic, id: 'latest' };
+  // The copy has another ID, and is the only snapshot. A cache would only slow down local reads.
+  return { restic: (all, streams) => restic(['--no-cache', ...all], streams), id: 'latest' };
 }
