@@ -69,6 +69,7 @@ const entryPoints = [
   'test/installs/installed-suite.ts',
   'test/installs/vitest.config.ts',
   'test/third-party/minio/minio-suite.ts',
+  'test/third-party/minio/restic-extract-suite.ts',
   'test/third-party/minio/restic-links-suite.ts',
   'test/third-party/minio/restic-suite.ts',
   'test/third-party/minio/vitest.config.ts',

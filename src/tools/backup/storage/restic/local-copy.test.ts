@@ -57,7 +57,9 @@ test.for([
 
 test('the copy takes no lock, has a password of its own, and is removed', async () => {
   const { source, read, leftovers, warnings } = stageWith();
-  await withLocalCopy(source, async (copy) => void (await copy!.restic(['dump', copy!.id])));
+  await withLocalCopy(source, async (copy) => {
+    await copy!.restic(['dump', copy!.id]);
+  });
   expect(read('calls')).toMatch(
     /^--json init\n--json copy --no-lock .* abc\n--json .*dump latest\n$/,
   );
