@@ -68,10 +68,12 @@ async function runGroup(group, { build, size, results }) {
     build,
     random: (bound) => (seed = (seed * 48_271) % 2_147_483_647) % bound,
     run: (line, more) => run(argvOf(line), { cwd, env, ...more }),
+    /** Returns the path of the cluster's kubeconfig. */
     up(name, ...flags) {
       const words = ['--detach', '--output=json', `--name=${name}`, ...PORTS, ...flags];
       clusters.push(name);
       kubeconfigs.push(JSON.parse(stage.run(`ordinal up ${words.join(' ')}`)).kubeconfig);
+      return kubeconfigs.at(-1);
     },
     /** A case that `--only` leaves out still runs if later ones depend on its effect. */
     async time(title, line, { peer, changes, ...more } = {}) {
@@ -114,7 +116,10 @@ function summaryOf(all) {
     const ratio = (figure) => median(last.map((one) => one.ours[figure] / one.peer[figure]));
     parts.push(`${ratio('cpu').toFixed(2)} × ${peer.name} (own ${ratio('own').toFixed(2)} ×)`);
   }
-  if (builds[1]) {
+  // A group skips a build that lacks its command.
+  if (builds[1] && !all.some(({ build }) => build === builds[1]))
+    parts.push(`${builds[1].name} lacks this command`);
+  else if (builds[1]) {
     const theirs = used.map((size) => middle(of(size, builds[1]), 'cpu').toFixed(2));
     const own = middle(of(used.at(-1), builds[1]), 'own').toFixed(2);
     parts.push(`${builds[1].name}: ${theirs.join(' → ')} s, own ${own} s`);

@@ -8,40 +8,24 @@ import { deployments, persistentVolumeClaims, secrets } from '../dist/index.js';
 import { row } from './support/measures.mjs';
 import { createNotingSet, moveWords, noted, notingPod } from './support/noting-set.mjs';
 import { withServer } from './support/pod-server.mjs';
+import { RELEASE_ANNOTATIONS, releaseObjects, webDeployment } from './support/shop-release.mjs';
 
 const RATIO_MAX = 1 / 3;
 const namespace = 'default';
-const annotations = {
-  'meta.helm.sh/release-name': 'shop',
-  'meta.helm.sh/release-namespace': namespace,
-};
-const metadataOf = (name) => ({ namespace, name, annotations });
 
 function run(args) {
   const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
   if (status !== 0) throw new Error(`ordinal ${args[1]}: ${stderr}`);
 }
 
-function webOf(notes) {
-  const { spec } = notingPod('web', { notes, files: 256, mib: 1024 });
-  spec.hostname = 'web';
-  spec.volumes.push({ name: 'data', persistentVolumeClaim: { claimName: 'files' } });
-  const labels = { name: 'web' };
-  const all = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } };
-  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: metadataOf('web'), spec: all };
-}
+const webPod = (notes) => notingPod('web', { notes, files: 256, mib: 1024 }).spec;
 
 async function install(client, notes) {
-  const labels = { owner: 'helm', name: 'shop', version: '1', status: 'deployed' };
-  const metadata = { namespace, name: 'sh.helm.release.v1.shop.v1', labels };
-  await client.resource(secrets).create({ apiVersion: 'v1', kind: 'Secret', metadata });
-  await client.resource(persistentVolumeClaims).create({
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: metadataOf('files'),
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '2Gi' } } },
-  });
-  await client.resource(deployments).create(webOf(notes));
+  const [record, claim, web] = releaseObjects(webPod(notes));
+  await client.resource(secrets).create(record);
+  await client.resource(persistentVolumeClaims).create(claim);
+  await client.resource(deployments).create(web);
+  const annotations = RELEASE_ANNOTATIONS;
   await createNotingSet(client, 'db', { notes, files: 8, mib: 64, annotations });
   for (const pod of ['web', 'db-0']) await noted(notes, pod, 1);
 }
@@ -56,7 +40,7 @@ async function withBackup(servers, { notes, backups }) {
   at(servers.from, 'backup', backups, 'deploy/web');
   at(servers.to, 'restore', backups, 'pvc/files');
   run([...moveWords('sts/db', servers), '--at-once']);
-  await servers.to.client.resource(deployments).create(webOf(notes));
+  await servers.to.client.resource(deployments).create(webDeployment(webPod(notes)));
 }
 
 /** From the first pod's last moment to the last pod's first, in seconds. */

@@ -5,43 +5,58 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { generatedSet, writeManifests } from './object-commands.mjs';
+import { RELEASE_ANNOTATIONS, releaseObjects } from './shop-release.mjs';
 
 /** A backup trusts the change time of a file only if it is a few seconds old, as at night. */
 const SETTLE_MS = 3000;
+const MOVE_WITH_TAR = [
+  'tar',
+  'mkdir moved && tar --zstd -c source | tar --zstd -xC moved && sync -f moved',
+];
 const restic = (words) => ['restic', `restic --quiet --repo plain ${words}`];
 
-/** Starts the set `db`. Its volume and the folder `source` have the same files of up to 4 KiB. */
-async function startWithFiles(stage, count) {
-  const { cwd, random, run } = stage;
+/** Fills the folder `source` with files of up to 4 KiB. */
+function writeFiles({ cwd, random }, count) {
   for (let file = 0; file < count; file++) {
     const folder = join(cwd, 'source', String(Math.floor(file / 500)));
     mkdirSync(folder, { recursive: true });
     const rows = Array.from({ length: 1 + random(160) }, () => `customer ${random(1e9)} paid\n`);
     writeFileSync(join(folder, `order-${file}`), rows.join(''));
   }
+}
+
+const fill = ({ run }, pod) =>
+  run(`tar -cC source . | ordinal exec -i ${pod} -- sh -c 'tar -xC /data && sync -f /data'`);
+
+/** Starts the set `db`. Its volume and the folder `source` have the same files. */
+async function startWithFiles(stage, count) {
+  const { run } = stage;
+  writeFiles(stage, count);
   stage.up('ordinal');
   writeManifests(stage, 'db.yaml', [generatedSet(stage, 'db', { storage: '4Gi' })]);
   run('ordinal apply -f db.yaml --wait');
-  run("tar -cC source . | ordinal exec -i db-0 -- sh -c 'tar -xC /data && sync -f /data'");
+  fill(stage, 'db-0');
   Object.assign(stage.env, { RESTIC_PASSWORD: 'bench', ORDINAL_MIN_READY: '1ms' });
   run(restic('init')[1]);
   await sleep(SETTLE_MS);
 }
 
-async function backups(stage, target) {
+/** `reader` is the peer of the commands that read a backup. */
+async function backups(stage, target, reader = 'restic --repo plain') {
   const { time } = stage;
+  const reading = (words) => ['restic', `${reader} ${words}`];
   const backup = `ordinal backup ${target} sts/db`;
   await time('first backup', backup, { changes: true, peer: restic('backup source') });
   stage.run(restic('backup source')[1]);
   await time('unchanged backup', backup, { peer: restic('backup source') });
   await time('backup files', `ordinal backup files ${target} sts/db`, {
-    peer: ['restic', 'restic --repo plain ls --long latest'],
+    peer: reading('ls --long latest'),
   });
   await time('backup extract', `ordinal backup extract ${target} sts/db --to extracted`, {
-    peer: restic('restore latest --target first'),
+    peer: reading('restore --quiet latest --target first'),
   });
   await time('restore of a copy', `ordinal restore ${target} sts/db --new-namespace copy`, {
-    peer: restic('restore latest --target second'),
+    peer: reading('restore --quiet latest --target second'),
   });
 }
 
@@ -65,14 +80,37 @@ async function moves(stage) {
   stage.up('other');
   await time('move --at-once', 'ordinal move sts/db --to other --at-once', {
     changes: true,
-    peer: ['tar', 'mkdir moved && tar --zstd -c source | tar --zstd -xC moved && sync -f moved'],
+    peer: MOVE_WITH_TAR,
   });
   await time('reassign', 'ordinal reassign pvc/data-db-0 --to spare');
 }
 
+/** A release with a small set, and a Deployment that has the files. */
+async function application(stage) {
+  const { run } = stage;
+  // Earlier revisions move only the sets of a release, which is less work.
+  if (!run('ordinal move --help').includes('deploy/')) return;
+  writeFiles(stage, 10_000 * stage.size);
+  stage.up('ordinal');
+  const set = generatedSet(stage, 'db');
+  set.metadata.annotations = RELEASE_ANNOTATIONS;
+  const objects = [...releaseObjects(set.spec.template.spec), set];
+  writeManifests(stage, 'shop.yaml', objects);
+  run('ordinal apply -f shop.yaml --wait');
+  fill(stage, 'deploy/web');
+  await sleep(SETTLE_MS);
+  stage.up('other');
+  await stage.time('move release/shop', 'ordinal move release/shop --to other --at-once', {
+    peer: MOVE_WITH_TAR,
+  });
+}
+
 async function inRestic(stage) {
   await startWithFiles(stage, 10_000 * stage.size);
-  await withMinio(stage, () => backups(stage, `restic:s3:${stage.env.AWS_ENDPOINT_URL}/bench/r`));
+  await withMinio(stage, () => {
+    const base = `s3:${stage.env.AWS_ENDPOINT_URL}/bench/r`;
+    return backups(stage, `restic:${base}`, `restic --no-lock --repo ${base}/volumes-default`);
+  });
 }
 
 async function inS3(stage) {
@@ -122,5 +160,6 @@ export const DATA_GROUPS = {
   s3: { title: 'The same in S3, with the CPU time of MinIO', run: inS3 },
   restic: { title: 'The same in restic on S3, with the CPU time of MinIO', run: inRestic },
   moves: { title: 'The same in checkpoints and moves', run: moves },
+  application: { title: 'The same in a Deployment of a Helm release', run: application },
   stored: { title: '10 stored backups, and 100', run: stored },
 };

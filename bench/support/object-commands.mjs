@@ -2,6 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { openCluster } from '../../dist/index.js';
+import { createPendingSet, createStorage } from './pending-set.mjs';
+import { CONTROLLERS } from './played-cluster.mjs';
 import { setOf } from './stateful-set.mjs';
 
 const kubectl = (words) => ['kubectl', `kubectl ${words}`];
@@ -109,8 +112,20 @@ async function namespaces(stage) {
   await time('delete of one set', 'ordinal delete sts/db -n team-2');
 }
 
+async function expand(stage) {
+  if (!/^ +expand /m.test(stage.run('ordinal --help'))) return;
+  const kubeconfig = stage.up('ordinal', '--nodes=0', `--controllers=${CONTROLLERS}`);
+  const { client } = openCluster({ kubeconfig });
+  await createStorage(client);
+  await createPendingSet(client, 'db', 30 * stage.size);
+  await client.transport.close();
+  await stage.time('expand --dry-run', 'ordinal expand sts/db 64Mi --dry-run');
+  await stage.time('expand', 'ordinal expand sts/db 64Mi');
+}
+
 export const OBJECT_GROUPS = {
   small: { title: 'One running set', run: small, isFixed: true },
   sets: { title: '20 sets in one namespace, and 200; their pods are pending', run: sets },
   namespaces: { title: '50 namespaces with one such set each, and 500', run: namespaces },
+  expand: { title: 'A set of 30 members, and of 300; their pods are pending', run: expand },
 };
