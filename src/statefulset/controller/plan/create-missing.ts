@@ -48,7 +48,7 @@ function planMember(snapshot: Snapshot, member: Member, found: FoundMembers): Me
   }
   const actions = isPending(pod) ? repairClaims(snapshot, ordinal, pod) : [];
   if (wait && isOrdered(snapshot.set)) return { actions, blocksNextMembers: true, wait };
-  const repair = planRepair(snapshot, ordinal, pod);
+  const repair = planRepair(snapshot, { ordinal, pod }, { skipsClaims: actions.length > 0 });
   return { actions: repair ? [...actions, repair] : actions, blocksNextMembers: false, wait };
 }
 

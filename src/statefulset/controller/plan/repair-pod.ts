@@ -11,14 +11,22 @@ import type { Action, Snapshot } from './snapshot.ts';
 const keepsVolumes = (set: AnySet, pod: Pod, ordinal: number) =>
   set.kind === 'OrdinalSet' || storageMatches(set, pod, ordinal);
 
-/** SS-313: plans a single update for all repairs. Returns undefined if the pod needs none. */
-export function planRepair(snapshot: Snapshot, ordinal: number, pod: Pod): Action | undefined {
+/**
+ * SS-313: plans a single update for all repairs. Returns undefined if the pod needs none.
+ * `skipsClaims` is for PVCs that another action writes. A second write would conflict with that
+ * one, and end the sync.
+ */
+export function planRepair(
+  snapshot: Snapshot,
+  { ordinal, pod }: { readonly ordinal: number; readonly pod: Pod },
+  { skipsClaims }: { readonly skipsClaims: boolean },
+): Action | undefined {
   const { set } = snapshot;
   const hasStorage = keepsVolumes(set, pod, ordinal);
-  if (hasStorage && identityMatches(set, pod) && claimsMatchPolicy(snapshot, ordinal, pod)) {
-    return undefined;
-  }
-  const changes = claimChanges(snapshot, ordinal, pod);
+  const hasOwners = skipsClaims || claimsMatchPolicy(snapshot, ordinal, pod);
+  if (hasStorage && identityMatches(set, pod) && hasOwners) return undefined;
+  const skipped = skipsClaims && { create: [], update: [] };
+  const changes = { ...claimChanges(snapshot, ordinal, pod), ...skipped };
   // For a pod that is not Pending, missing PVCs are created only if the pod's volumes do not match
   // the claim templates (SS-213).
   const claims = hasStorage ? { ...changes, create: [], terminating: [] } : changes;

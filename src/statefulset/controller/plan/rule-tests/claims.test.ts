@@ -109,6 +109,17 @@ describe('claims of a pod that exists', () => {
     expect(claimOwners(decided)).toEqual({ 'data-web-0': ['StatefulSet web'] });
   });
 
+  it('SS-212: with the policy Parallel, the PVC of a pending pod is written once', () => {
+    const deleting = buildSetWithClaims({
+      replicas: 1,
+      podManagementPolicy: 'Parallel',
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+    });
+    const claim = claimsIn([storedClaim('data-web-0')]);
+    const decided = planForPods(deleting, members(deleting, ['pending']), { claim });
+    expect(actionTexts(decided)).toEqual(['repair-claims web-0']);
+  });
+
   it('SS-213: missing PVCs of a running pod are not created while its volumes match', () => {
     expect(plannedActionTexts(one, members(one, ['ready']))).toEqual([]);
     expect(plannedActionTexts(one, members(one, ['unready']))).toEqual([]);
