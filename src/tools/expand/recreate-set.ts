@@ -95,15 +95,27 @@ export async function removeRecord(client: Client, { stored }: StoredRecord): Pr
 }
 
 /**
- * Whether the controller is still making the set the owner of its PVCs. A PVC that got that owner
- * after the garbage collector has orphaned the others would be deleted.
+ * Lists the PVCs when the controller has stopped making the set their owner. A PVC that got that
+ * owner after the garbage collector has orphaned the others would be deleted. The PVC of a member
+ * that waits for its turn gets none, so the wait ends when no further one has got it for a while.
  */
-function awaitsOwners(set: AnySet, claims: readonly PersistentVolumeClaim[]): boolean {
-  if (!deletesClaims(set)) return false;
-  const names = new Set(runningOrdinalsOf(set).flatMap((ordinal) => claimNames(set, ordinal)));
-  return claims.some(
-    (claim) => names.has(nameOf(claim)) && !claim.metadata.ownerReferences?.length,
-  );
+export async function claimsAfterAdoption(
+  set: AnySet,
+  { client, clock }: Pick<ExpandOptions, 'client' | 'clock'>,
+): Promise<PersistentVolumeClaim[]> {
+  const ordinals = deletesClaims(set) ? runningOrdinalsOf(set) : [];
+  const names = new Set(ordinals.flatMap((ordinal) => claimNames(set, ordinal)));
+  const countOwnerless = (claims: readonly PersistentVolumeClaim[]) =>
+    claims.filter((one) => names.has(nameOf(one)) && !one.metadata.ownerReferences?.length).length;
+  for (let earlier = Infinity; ;) {
+    const { last, timedOut } = await poll(
+      () => listClaims(client, namespaceOf(set)),
+      (seen) => countOwnerless(seen) < earlier,
+      { clock, timeoutMs: CONTROLLER_MS_MAX },
+    );
+    earlier = countOwnerless(last);
+    if (earlier === 0 || timedOut) return last;
+  }
 }
 
 const deletesClaims = ({ spec }: AnySet) =>
@@ -119,11 +131,7 @@ export async function storeAndDelete(
   { client, clock }: ExpandOptions,
 ): Promise<StoredRecord> {
   const { set, name: volume } = template!;
-  const { last: claims } = await poll(
-    () => listClaims(client, namespaceOf(set)),
-    (seen) => !awaitsOwners(set, seen),
-    { clock, timeoutMs: CONTROLLER_MS_MAX },
-  );
+  const claims = await claimsAfterAdoption(set, { client, clock });
   const owned = claims.filter((claim) => isClaimOwnedBy(claim, set));
   const record = await store(client, { set, volume, size, claims: recordedClaims(owned) }, earlier);
   const { uid, resourceVersion } = set.metadata;
