@@ -71,6 +71,7 @@ const entryPoints = [
   'test/third-party/minio/minio-suite.ts',
   'test/third-party/minio/restic-extract-suite.ts',
   'test/third-party/minio/restic-links-suite.ts',
+  'test/third-party/minio/restic-nights-suite.ts',
   'test/third-party/minio/restic-suite.ts',
   'test/third-party/minio/vitest.config.ts',
   'test/databases/mongodb/vitest.config.ts',

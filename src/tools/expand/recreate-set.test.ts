@@ -20,8 +20,8 @@ test.each([5, 3])('waits for a slow controller that gives %i of 5 PVCs an owner'
     return { metadata: { name: `data-db-${at}`, ownerReferences: isOwned ? [{}] : [] } };
   };
   const list = async () => ({ metadata: {}, items: [0, 1, 2, 3, 4].map(claimOf) });
-  const client: any = { resource: () => ({ list }) };
-  const waiting = claimsAfterAdoption(SET as any, { client, clock });
+  const client = { resource: () => ({ list }) } as never;
+  const waiting = claimsAfterAdoption(SET as never, { client, clock });
   while (!(await Promise.race([waiting, setImmediate()]))) clock.advance(1000);
   const owned = (await waiting).filter(({ metadata }) => metadata.ownerReferences?.length);
   expect(owned).toHaveLength(most);

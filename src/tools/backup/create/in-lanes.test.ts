@@ -1,24 +1,35 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
+import type { PersistentVolumeClaim as Claim } from '../../../core/api/generated/types.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
 import { copyInLanes } from './in-lanes.ts';
 
-/** Each letter is a namespace with one PVC. `replicas` maps a primary to its replica. */
-function start(letters: string, replicas: Record<string, string> = {}) {
-  const claims = new Map([...letters].map((namespace) => [namespace, { metadata: { namespace } }]));
-  const pairs = Object.entries(replicas).map(([one, other]) => [
-    claims.get(one),
-    [claims.get(other)],
-  ]);
-  const running = new Map<string, any>();
+interface Copy {
+  resolve: () => void;
+  reject: (error?: Error) => void;
+  work: OperationContext;
+}
+
+/** Each letter is a namespace with one PVC. `pairs` maps a primary to its replica. */
+function start(letters: string, pairs: Record<string, string> = {}) {
+  const namespaces = letters
+    .split('')
+    .map((namespace) => [{ metadata: { namespace } }]) as Claim[][];
+  const claimsOf = (letter: string) => namespaces[letters.indexOf(letter)]!;
+  const replicas = new Map(
+    Object.entries(pairs).map(([one, other]) => [claimsOf(one)[0]!, claimsOf(other)]),
+  );
+  const running = new Map<string, Copy>();
   const shown: unknown[] = [];
-  const copy = ([claim]: any, work: any) =>
-    new Promise<void>((resolve, reject) =>
-      running.set(claim.metadata.namespace, { resolve, reject, work }),
-    );
-  const namespaces = [...claims.values()].map((claim) => [claim]);
+  const copy = ([claim]: readonly Claim[], work: OperationContext) =>
+    new Promise<void>((resolve, reject) => {
+      running.set(claim!.metadata.namespace!, { resolve, reject, work });
+    });
   const work = operationContextOf({ onProgress: (progress) => shown.push(progress?.what) });
-  const done = copyInLanes({ namespaces, replicas: new Map(pairs as any), copy } as any, work);
+  const done = copyInLanes({ namespaces, replicas, copy }, work);
   done.catch(() => {});
   const after = async (name: string, error?: Error) => {
     running.get(name)?.[error ? 'reject' : 'resolve'](error);
@@ -41,7 +52,7 @@ test('a failure interrupts the others, and is thrown when they have cleaned up',
   await after('');
   const full = new Error('the target is full');
   expect(await after('c', full)).toBe('abd');
-  expect(running.get('a').work.signal.reason).toBe(full);
+  expect(running.get('a')!.work.signal.reason).toBe(full);
   await after('a', new Error('interrupted'));
   await after('b');
   expect(await Promise.race([done, setImmediate('waits')])).toBe('waits');
@@ -53,7 +64,9 @@ test('the line of progress follows one transfer to its end', async () => {
   const { after, running, shown } = start('ab');
   await after('');
   const report = (name: string, isOver = false) =>
-    running.get(name).work.onProgress(isOver ? undefined : { what: name, bytes: 1 });
+    running.get(name)!.work.onProgress!(
+      isOver ? undefined : { what: name, bytes: 1, totalBytes: 2 },
+    );
   for (const name of 'abab') report(name);
   report('b', true);
   report('a', true);

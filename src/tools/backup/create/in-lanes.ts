@@ -29,8 +29,8 @@ export async function copyInLanes(
     work.onProgress?.(progress);
   };
   const copyAfterReplicas = async (claims: Claims) => {
-    for (const [other, copying] of [...running])
-      if (replicatesFrom(other, claims, replicas)) await copying;
+    const ofReplicas = [...running].filter(([other]) => replicatesFrom(other, claims, replicas));
+    for (const [, copying] of ofReplicas) await copying;
     const signal = AbortSignal.any([work.signal, failure.signal]);
     await copy(claims, { ...work, signal, onProgress: (progress) => show(claims, progress) });
   };

@@ -9,10 +9,13 @@ test('four volumes together keep at most seven parts in flight, and store them a
     await setImmediate();
     running--;
   };
-  const output: any = { draft: { write }, sums: new Map(), written: { bytes: 0, newBytes: 0 } };
+  const output = { draft: { write }, sums: new Map(), written: { bytes: 0, newBytes: 0 } };
   const store = async (namespace: string) => {
     const volume = { namespace, claim: 'data', kind: 'tar', compression: 'zstd' } as const;
-    const writer = new PartWriter({ volume, fingerprint: String, earlierSegments: [] }, output);
+    const writer = new PartWriter(
+      { volume, fingerprint: String, earlierSegments: [] },
+      output as never,
+    );
     const segments = [];
     for (let part = 0; part < 10; part++) {
       await writer.push(Buffer.from(`${part}`));
@@ -20,7 +23,7 @@ test('four volumes together keep at most seven parts in flight, and store them a
     }
     await writer.finish(segments);
   };
-  await Promise.all([...'abcd'].map(store));
+  await Promise.all(['a', 'b', 'c', 'd'].map(store));
   expect(most).toBeLessThanOrEqual(7);
   expect(output.sums.size).toBe(4 * 11);
 });
