@@ -11,7 +11,7 @@ test('four volumes together keep at most seven parts in flight, and store them a
   };
   const output = { draft: { write }, sums: new Map(), written: { bytes: 0, newBytes: 0 } };
   const store = async (namespace: string) => {
-    const volume = { namespace, claim: 'data', kind: 'tar', compression: 'zstd' } as const;
+    const volume = { namespace, claim: 'data', kind: 'tar', compression: 'zst' } as const;
     const writer = new PartWriter(
       { volume, fingerprint: String, earlierSegments: [] },
       output as never,
