@@ -54,18 +54,18 @@ async function leaveVolumes(namespace: TestNamespace): Promise<void> {
 async function bindAgain(old: TestSet, { findings }: AuditReport): Promise<void> {
   const released = findings.find(({ rule }) => rule === 'volume-released');
   const [line = ''] = released?.steps[0]?.commands ?? [];
-  // It begins with the words by which the program was started.
-  const advised = line.slice(line.lastIndexOf(' reassign ') + 1);
-  expect(advised).toMatch(/^reassign pv\/\S+ --to data-old-1 /);
-  await old.namespace.cluster.api.ordinal(advised.split(' '));
+  expect(line).toMatch(/ reassign pv\/\S+ --to data-old-1 /);
+  await follow(old.namespace, line);
   await old.apply({});
   await old.running([0, 1]);
   await old.expectData([0, 1]);
 }
 
-/** Runs a command of kubectl as the audit has printed it. */
-const follow = ({ cluster }: TestNamespace, line = '') =>
-  cluster.api.kubectl(line.replaceAll("'", '').split(' ').slice(1));
+/** Runs a command as the audit has printed it. Ours begins with `node` and the program's path. */
+function follow({ cluster: { api } }: TestNamespace, line = '') {
+  const [program, ...words] = line.replaceAll("'", '').split(' ');
+  return program === 'kubectl' ? api.kubectl(words) : api.ordinal(words.slice(1));
+}
 
 const firstCommandOf = ({ findings }: AuditReport) => findings[0]?.steps[0]?.commands[0];
 
