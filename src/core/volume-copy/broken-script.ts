@@ -50,12 +50,12 @@ export function markedProgram(id: string, shell: string, command: readonly strin
  * A script that kills all processes of the script with this ID. The container runtime does not end
  * a command whose connection has broken.
  */
-export const stopScript = (id: string) => `while :; do
+export const stopScript = (id: string, signal: 'KILL' | 'TERM' = 'KILL') => `while :; do
   found=
   for process in /proc/[0-9]*; do
     case $(cat $process/environ) in *ORDINAL_SCRIPT=${id}*) found="$found \${process#/proc/}";; esac
   done
   [ -n "$found" ] || exit 0
-  kill -KILL $found
+  kill -${signal} $found
   sleep 0.1
 done 2>/dev/null`;

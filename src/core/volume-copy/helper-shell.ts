@@ -20,8 +20,13 @@ export const HELPER_CONTAINER = 'volumes';
  * being refused.
  */
 const STOP_MS_MAX = 30_000;
+/** It is short, because a stopped member may be waiting to start again. */
+const CLEANUP_MS_MAX = 5000;
 
-export type Streams = Pick<ExecCommand, 'stdin' | 'onStdout' | 'onStderr' | 'signal'>;
+export interface Streams extends Pick<ExecCommand, 'stdin' | 'onStdout' | 'onStderr' | 'signal'> {
+  /** After an interruption, the script's processes get SIGTERM and a moment to exit. */
+  readonly cleansUp?: boolean;
+}
 
 export class HelperShell {
   readonly #cluster: OpenCluster;
@@ -36,11 +41,14 @@ export class HelperShell {
     this.#outages = new OutageRetrier(`the kubelet of node ${pod.spec?.nodeName}`, work);
   }
 
-  async exec(script: string, streams: Streams, signals: AbortSignal[]): Promise<ExecOutcome> {
+  async exec(script: string, given: Streams, signals: AbortSignal[]): Promise<ExecOutcome> {
+    const { cleansUp, ...streams } = given;
     const id = systemRandom.uuid();
     const signal = AbortSignal.any([...signals, ...(streams.signal ? [streams.signal] : [])]);
+    const run = (until: AbortSignal) =>
+      this.#run(commandWithScriptId(id, script), { ...streams, signal: until });
     try {
-      return await this.#run(commandWithScriptId(id, script), { ...streams, signal });
+      return await (cleansUp ? this.#withCleanup(id, signal, run) : run(signal));
     } catch (cause) {
       signal.throwIfAborted();
       // A full disk is that of this machine, to which the script's output is written.
@@ -57,6 +65,26 @@ export class HelperShell {
           });
         this.#work.warn(`${failure.message}; repeating that step`);
       });
+    }
+  }
+
+  /** The connection stays open meanwhile, because a write to a closed one would kill a process. */
+  async #withCleanup<T>(id: string, signal: AbortSignal, run: (until: AbortSignal) => Promise<T>) {
+    signal.throwIfAborted();
+    const connection = new AbortController();
+    const terminate = () => {
+      const limit = withTimeout(connection.signal, CLEANUP_MS_MAX);
+      const close = () => connection.abort(signal.reason);
+      this.#run(['sh', '-c', stopScript(id, 'TERM')], { signal: limit }).then(close, close);
+    };
+    signal.addEventListener('abort', terminate);
+    try {
+      const outcome = await run(connection.signal);
+      signal.throwIfAborted();
+      return outcome;
+    } finally {
+      signal.removeEventListener('abort', terminate);
+      connection.abort();
     }
   }
 

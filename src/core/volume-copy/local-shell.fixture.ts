@@ -2,8 +2,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
+import { shellQuote } from '../base/pure/shell-words.ts';
+import type { ExecCommand } from '../client/exec.ts';
+import type { OpenCluster } from '../client/open-cluster.ts';
 import { writable } from '../volume-guard/plan/reason.ts';
 import type { Shell } from './helper-job.ts';
+import { HelperShell } from './helper-shell.ts';
+import { operationContextOf } from './operation-context.ts';
 
 interface ShellOptions {
   readonly uid?: number;
@@ -47,6 +52,23 @@ export function localShell({
       return { exitCode, stdout: Buffer.concat(stdout), stderr: Buffer.concat(stderr) };
     },
   };
+}
+
+/** A pod has few processes, and reading all those of a busy machine would take seconds. */
+const OF_POD = '$(grep -l ORDINAL_SCRIPT /proc/[0-9]*/environ | cut -d/ -f1-3)';
+
+/** A helper pod's shell on top of `local`. As on a cluster, a closed connection ends no script. */
+export function localHelperShell(signal: AbortSignal, local = localShell()): Shell {
+  const exec = async ({ command, ...streams }: ExecCommand) => {
+    const connection = streams.signal!;
+    connection.throwIfAborted();
+    const closed = once(connection, 'abort').then(() => Promise.reject(connection.reason as Error));
+    const script = command.map((word) => shellQuote(word.replace('/proc/[0-9]*', OF_POD)));
+    return await Promise.race([local.exec(script.join(' '), streams), closed]);
+  };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: {} } as const;
+  const shell = new HelperShell({ exec } as OpenCluster, pod, operationContextOf({ signal }));
+  return { exec: (script, streams = {}) => shell.exec(script, streams, [signal]) };
 }
 
 /** A directory of a test. */

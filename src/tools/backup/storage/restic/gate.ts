@@ -10,12 +10,16 @@ import { outputOf, type Shell } from '../../../../core/volume-copy/helper-job.ts
  */
 const INVALID_PATTERN = '[';
 
+/** Makes a shell wait for restic, which removes its lock when both get SIGTERM. */
+export const OUTLIVE_TERM = 'trap : TERM';
+
 /**
  * Runs `command` so that it waits until the file `gate` exists. The script fails if the pipe was
  * closed before then, because restic has then read the volume too early.
  */
 export const scriptWaitingForFile = (gate: string, command: string) =>
-  `( { until [ -e ${gate} ]; do sleep 0.02; done; : >${gate}.passed; cat ${gate}; } |
+  `( ${OUTLIVE_TERM}
+{ until [ -e ${gate} ]; do sleep 0.02; done; : >${gate}.passed; cat ${gate}; } |
 ${command} --exclude-file=/dev/stdin
 code=$?; [ -e ${gate}.passed ] || code=137; exit $code )`;
 
@@ -26,19 +30,28 @@ interface Gated<T> {
   readonly first: () => Promise<void>;
 }
 
-export async function runWithDelayedRead<T>(shell: Shell, { backUp, first }: Gated<T>): Promise<T> {
+export async function runWithDelayedRead<T>(
+  shell: Shell,
+  { backUp, first }: Gated<T>,
+  signal: AbortSignal,
+): Promise<T> {
   const gate = `/tmp/ordinal-gate-${nameSuffix(systemRandom)}${nameSuffix(systemRandom)}`;
   const open = (pattern: string) =>
     outputOf(shell, `echo '${pattern}' >${gate}.new && mv ${gate}.new ${gate}`);
   const running = backUp(gate);
   const ended = running.catch(() => {});
-  await first().catch(async (error: unknown) => {
-    await open(INVALID_PATTERN).then(
-      () => ended,
-      () => {},
-    );
-    throw error;
-  });
-  await open('');
-  return await running;
+  try {
+    await first().catch(async (error: unknown) => {
+      await open(INVALID_PATTERN).then(
+        () => ended,
+        () => {},
+      );
+      throw error;
+    });
+    await open('');
+    return await running;
+  } finally {
+    // An interruption also ends restic, which needs its pod to remove the lock.
+    if (signal.aborted) await ended;
+  }
 }

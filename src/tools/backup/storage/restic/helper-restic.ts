@@ -10,13 +10,14 @@ import {
   type HelperPodRequirements,
   type Shell,
 } from '../../../../core/volume-copy/helper-job.ts';
+import type { Streams } from '../../../../core/volume-copy/helper-shell.ts';
 import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
 import { NAMESPACE_ACCESS_NAME, RESTIC_IMAGE, RESTIC_LABELS } from '../../plan/restic-names.ts';
 import { FILE_VARIABLES, type ResticVariables } from './file-variables.ts';
-import { scriptWaitingForFile } from './gate.ts';
+import { OUTLIVE_TERM, scriptWaitingForFile } from './gate.ts';
 import { credentialsExpiryError, HelperKeys } from './helper-keys.ts';
 import { helperVariables, proxyVariables, type HelperAccessRequest } from './helper-variables.ts';
 import {
@@ -83,14 +84,10 @@ export interface HelperCall {
 export type HelperRestic = (words: readonly string[], call?: HelperCall) => Promise<ExecOutcome>;
 
 /** Runs a script that may be long or secret, and may run more than once. */
-export const runScriptInHelper = (
-  shell: Shell,
-  script: string,
-  onStdout?: (piece: Buffer) => void,
-) =>
+export const runScriptInHelper = (shell: Shell, script: string, streams?: Streams) =>
   repeatIfBroken(() =>
     // The braces turn a truncated script into a syntax error, so that no part of it runs.
-    shell.exec('eval "$(cat)"', { stdin: `{\n${script}\n}`, ...(onStdout && { onStdout }) }),
+    shell.exec('eval "$(cat)"', { ...streams, stdin: `{\n${script}\n}` }),
   );
 
 function resticScript(variables: ResticVariables, words: readonly string[], call: HelperCall) {
@@ -116,6 +113,7 @@ ${call.before ?? ''}
 ${settings.join('\n')}
 export RESTIC_CACHE_DIR=/tmp/ordinal-restic-$(id -u) RESTIC_PROGRESS_FPS=0.5 GOMAXPROCS=2 GOMEMLIMIT=${HEAP_LIMIT}
 cd ${call.directory ?? '/'} && errors=$(mktemp) || exit
+${OUTLIVE_TERM}
 ${call.gate ? scriptWaitingForFile(call.gate, command) : command}
 code=$?; { ${report.join('; ')}; } >&2; rm "$errors"; exit $code`;
 }
@@ -149,7 +147,9 @@ function resticWith(
   return async (words, call = {}) => {
     const script = resticScript(variables, words, call);
     const { what } = call;
-    if (what === undefined) return await runScriptInHelper(shell, script);
+    // The lock of a killed restic would hold up retention and pruning for half an hour.
+    const cleansUp = !words.includes('--no-lock');
+    if (what === undefined) return await runScriptInHelper(shell, script, { cleansUp });
     let rest = '';
     const onStdout = lineReader((line) => {
       const message = messageOf(line);
@@ -158,7 +158,8 @@ function resticWith(
       work.onProgress?.({ what, bytes, totalBytes: Number(message['total_bytes']) || undefined });
     });
     try {
-      return { ...(await runScriptInHelper(shell, script, onStdout)), stdout: Buffer.from(rest) };
+      const outcome = await runScriptInHelper(shell, script, { onStdout, cleansUp });
+      return { ...outcome, stdout: Buffer.from(rest) };
     } finally {
       work.onProgress?.(undefined);
     }

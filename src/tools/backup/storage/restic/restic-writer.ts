@@ -293,7 +293,7 @@ export class ResticWriter implements VolumeWriter {
     // A raw volume cannot use the gate, which works by making restic wait for an exclude file.
     const { summary, unread } =
       stop && survey
-        ? await runWithDelayedRead(shell, { backUp, first })
+        ? await runWithDelayedRead(shell, { backUp, first }, work.signal)
         : await first().then(() => backUp());
     const doubt: SecondsRange | undefined =
       from === undefined ? undefined : [from, (await clock()) + TICK_SECONDS];
