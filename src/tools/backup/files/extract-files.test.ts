@@ -9,6 +9,7 @@ import { noGnuPrograms, skipWithout } from '../../../cluster/node/runtime/needs-
 import { skipFor } from '../../../cluster/node/runtime/skip-reasons.fixture.ts';
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar-encode.ts';
 import type { TarEntryType } from '../../../core/archive/tar-entry.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
 import { type Warning, warningLine } from '../../../core/base/pure/warning.ts';
 import { packScript, type Compression } from '../../../core/volume-copy/archive-scripts.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
@@ -68,6 +69,19 @@ const tarOf = (...entries: Entry[]) =>
   ]);
 
 const storeEntries = (...entries: Entry[]) => store(gzipSync(tarOf(...entries)), 'gz');
+
+it('advises an empty folder after an interruption, because no file is overwritten', async () => {
+  await storeEntries(['pipe', 'fifo'], ['rows']);
+  const warn = () => {
+    throw new OrdinalError('ORD_INTERRUPTED', 'interrupted', { action: 'run it again' });
+  };
+  await expect(
+    extractFiles({ from: join(root, 'backups') }, out(), operationContextOf({ warn })),
+  ).rejects.toMatchObject({
+    code: 'ORD_INTERRUPTED',
+    action: expect.stringMatching(/empty folder/),
+  });
+});
 
 describe('a volume', skipFor(noGnuPrograms), () => {
   const pack = async (compression: Compression) => {

@@ -34,6 +34,10 @@ export async function extractFiles(
     await extraction.addOrphanedLinks(files);
   } catch (error) {
     extraction?.target.removeUnfinished();
+    if (error instanceof OrdinalError && error.code === 'ORD_INTERRUPTED') {
+      const action = `${folder} is incomplete; extract again into an empty folder`;
+      throw new OrdinalError(error.code, error.message, { action });
+    }
     if (error instanceof OrdinalError || systemErrorCode(error) === undefined) throw error;
     const action = 'specify a folder that you may write to, and that has enough free space';
     throw new OrdinalError(
