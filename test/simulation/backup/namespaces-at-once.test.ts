@@ -95,7 +95,8 @@ describe.skipIf(!hasGnuTar)('the backup of a cluster', () => {
       };
       const spec = { containers: containersOf(), volumes: VOLUMES };
       const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', annotations }, spec };
-      await startIn(app, ['a', 'b'], [{ ...CLAIM, spec: CLAIM_SPEC }, pod]);
+      const claim = { ...CLAIM, spec: CLAIM_SPEC };
+      await startIn(app, ['a', 'b'], [claim, pod]);
       for (const namespace of ['a', 'b']) await app.denySnapshots(namespace);
       let most = 0;
       const { stored } = await backUp(app, {}, async () => {
