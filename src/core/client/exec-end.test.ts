@@ -25,11 +25,19 @@ function serve(socket: WebSocket, url: URL) {
   if (url.pathname.includes('distroless') && program === 'sh') {
     return end({ status: 'Failure', message: '"sh": executable file not found in $PATH' });
   }
+  // BusyBox replaces the shell by its last command, unless that is built in.
+  if (url.pathname.includes('containerd'))
+    words[1] = words[1]!.replace(/; (?!exit)([^;]*)$/, '; exec $1');
   const child = spawn(program, words, { env: { ...process.env, 'discovery.type': 'a *\nb\n' } });
   child.stdin.on('error', () => {});
   socket.on('message', (frame: Buffer) =>
     frame[0] === 255 ? child.stdin.end() : child.stdin.write(frame.subarray(1)),
   );
+  // containerd closes when the output has ended, and unread input then resets the connection.
+  child.stderr.on('end', () => {
+    const isUnread = !child.stdin.writableEnded || child.stdin.writableLength > 0;
+    if (url.pathname.includes('containerd') && isUnread) socket.terminate();
+  });
   socket.on('close', () => child.stdin.end());
   child.stderr.on('data', (piece: Buffer) => send(2, piece));
   child.stdout.on('data', (piece: Buffer) => {
@@ -118,4 +126,11 @@ test('a command that fails early ends with its message, although input is still 
     '',
     'no\n',
   ]);
+});
+
+test('the output of a command that fails early stays open until its input is read', async () => {
+  // The line makes sure that the large rest is on its way.
+  const command = ['sh', '-c', 'read -r line; echo no >&2; exit 4'];
+  const input = `line\n${'x'.repeat(2 ** 22)}`;
+  expect(await run('containerd', command, input)).toEqual([4, '', 'no\n']);
 });

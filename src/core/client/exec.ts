@@ -47,8 +47,9 @@ async function execUnderShell(
 ): Promise<ExecOutcome | undefined> {
   const mark = `ordinal-exec-${nameSuffix(systemRandom)}`;
   // The shell reads the rest of the input, because a server that closes with unread input resets
-  // the connection, and the last output is then lost.
-  const script = `printf ${mark}: >&2; (${RUN_PROGRAM}); printf ${mark}=%d. $? >&2; cat >/dev/null 2>&1`;
+  // the connection, and the last output is then lost. `cat` must not be the last command: it would
+  // replace the shell, and containerd ends the input as soon as no process has the output open.
+  const script = `printf ${mark}: >&2; (${RUN_PROGRAM}); printf ${mark}=%d. $? >&2; cat >/dev/null 2>&1; exit 0`;
   const finish = watchFor(`${mark}=`);
   const start = watchFor(`${mark}:`);
   async function* stdin() {
