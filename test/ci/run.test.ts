@@ -98,3 +98,11 @@ test('a fixed failure that returns is not retried, and a search prints how to re
   );
   expect(status).toBe(1);
 });
+
+test('each path in the list of fixed failures still selects a file', () => {
+  const paths =
+    readFileSync(at('.ci/fixed-failures'), 'utf8').match(/(?<= )(src|test|operators)\/\S+/g) ?? [];
+  expect(paths).not.toEqual([]);
+  const files = spawnSync('git', ['ls-files'], { cwd: at('.'), encoding: 'utf8' }).stdout;
+  expect(paths.filter((path) => !files.includes(path))).toEqual([]);
+});
